@@ -37,7 +37,8 @@ class Gateway(ApiProcess):
         service.shared.logins.identity.seal_keys = self._own_key.seal_keys
         service.shared.logins.identity.recent_seal_keys = self._own_key.recent_seal_keys
         service.venue.reset_ns = partial(reset_mark.completed_ns, self.data)
-        host = HostFacts(self.time_zone, self._api_secrets, partial(reset_mark.current, self.data))
+        mark = partial(reset_mark.current, self.data)
+        host = HostFacts(self.time_zone, self._api_secrets, mark, self.has_groups)
         return HttpServer(
             service, self.log, hosts=self.settings.hosts,
             trusted_proxies=self.settings.trusted_proxies or (),

@@ -176,6 +176,7 @@ class Facts:
         now_ns: The present time. Only `start-day` uses it.
         time_zone: The venue's time zone. Only `start-day` uses it.
         api_secrets: Only `add-api-key` uses it, and is rejected without it.
+        has_groups: Whether the trading schedule in force has groups. Only `set-phase` uses it.
     """
 
     directory: Directory
@@ -184,6 +185,7 @@ class Facts:
     now_ns: int = 0
     time_zone: str = "UTC"
     api_secrets: ApiSecrets | None = None
+    has_groups: bool = False
 
     @property
     def names(self) -> Names:

@@ -192,6 +192,8 @@ def _converter(command: str, name: str, scale: int | None) -> Callable[[int], st
 def _verb(command: str, fields: Fields) -> str:
     if command == "SET_KILL":
         return f"turn {'on' if fields.get('is_killed') else 'off'} the kill switch"
+    if command == "SET_PHASE" and fields.get("is_scheduled"):
+        return "set the scheduled trading phase"
     if command == "SET_USER_STATUS":
         return "disable a user" if fields.get("is_disabled") else "enable a user"
     if command == "SET_CREDENTIAL" and "credential_kind" not in fields:

@@ -76,6 +76,9 @@ class MarketHost:
     def time_zone(self) -> str:
         return self._time_zone
 
+    def has_groups(self) -> bool:
+        return False  # A market in this process has no trading schedule.
+
     def api_secrets(self) -> None:
         """A market has no API keys, because it has no HTTP gateway."""
 

@@ -11,6 +11,7 @@ from oms.datadir import listening
 from oms.datadir.ports import answered
 from oms.transport import keys
 lazy from oms.local.venue import LocalVenue
+lazy from oms.timetable.timetable_file import has_groups
 
 NEW_NAMES_S: Final = 0.05  # Within this time, the gateways fetch a changed directory.
 
@@ -28,6 +29,9 @@ class VenueHost:
 
     def time_zone(self) -> str:
         return self._venue.folder.venue.time_zone
+
+    def has_groups(self) -> bool:
+        return has_groups(self._venue.timetable, self.time_zone())
 
     def api_secrets(self) -> ApiSecrets:
         return api_secrets_in(self._venue.keys)

@@ -20,7 +20,7 @@ from oms.messages.enums import CommandKind, Entitlement, EventKind, Phase, Proto
 from oms.messages.event_records import Event, unpack_stream
 from oms.runtime.process_log import Log
 from oms.timetable.kept_phases import KeptPhases, delayed_phases, lasting_phases, own_phase
-from oms.timetable.missing_commands import Given, VenueDay, missing, scheduled
+from oms.timetable.missing_commands import Given, VenueDay, closing, missing, scheduled
 from oms.timetable.timetable import Timetable
 from oms.timetable.timetable_file import change_mark
 
@@ -79,10 +79,12 @@ def keep(
         if here.conn_epoch != session.epoch:
             raise LookAgain("another administrator logged in, or the responding node is behind")
         day, phases = read_venue_day(session, directory), kept.load(wanted.trading_date)
-        if is_changed and not timetable.keeps_phases:
+        if is_new := is_changed and not timetable.keeps_phases:
             # A new schedule overrides the phases that were set, other than halts.
             day = day._replace(given=_repeat_halts(session, directory))
         commands = missing(timetable, session.login_ns, day, phases)
+        if is_new and not commands:
+            commands = closing(timetable, session.login_ns, day)
         match commands:
             case [EndDay()] if timetable.keeps_phases:
                 kept.save(lasting_phases(directory), timetable.next_date(session.login_ns))

@@ -8,12 +8,16 @@ from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
+from oms.admin.halt_notes import HALTS
 from oms.admin.instruments import UNSIGNED
+from oms.admin.names import BLANKS
 from oms.admin.trading_day import date_of, midnight_ns
 from oms.messages import admin_commands as ac
-from oms.messages.enums import CommandKind, Phase
+from oms.messages.enums import CommandKind, HaltRank, Phase
+from oms.messages.views import Directory
 from oms.timetable.timetable import Change, Timetable
 
+_DAY_S: Final = 86_400
 _NO_PHASES: Final[Mapping[int, Phase]] = frozendict()
 
 
@@ -69,6 +73,41 @@ def missing(
     if timetable.keeps_phases:
         due = {number: wanted._replace(phase=kept[number]) for number in due if number in kept}
     return list(_missing_phases(due, venue_day))
+
+
+def closing(timetable: Timetable, now_ns: int, venue_day: VenueDay) -> list[ac.AdminCommand]:
+    """Close a market whose open day a new timetable neither ends nor has phases for at present."""
+    if not venue_day.is_day_open or timetable.due(now_ns, venue_day.symbols):
+        return []
+    halted = {one.concerned for one in venue_day.given}
+    return [scheduled(number, Phase.CLOSED) for number in venue_day.symbols if number not in halted]
+
+
+def cuts_day_short(old: Timetable, new: Timetable, now_ns: int) -> bool:
+    """Whether a new timetable ends at once a day whose hours the old one is still running."""
+    before, after = old.latest(now_ns), new.latest(now_ns)
+    if before is None or after is None or before.phase is None or after.phase is not None:
+        return False
+    plan = old.plan_of(old.date_at(now_ns))
+    has_hours = plan[-1][0] - plan[0][0] < _DAY_S
+    return has_hours and after.trading_date == before.trading_date
+
+
+def resuming(timetable: Timetable, now_ns: int, directory: Directory) -> list[ac.SetPhase]:
+    """Return the commands that end a halt of the market, each in its scheduled phase."""
+    halted = (one for one in directory.instruments if one.halt_rank == HaltRank.ALL)
+    symbols = {one.instrument_id: one.symbol.strip(BLANKS) for one in halted}
+    phases = dict.fromkeys(symbols, Phase.CLOSED)
+    for number, change in timetable.due(now_ns, symbols).items():
+        if directory.is_day_open and change.trading_date == directory.trading_date:
+            phases[number] = change.phase or Phase.CLOSED
+    commands = []
+    for number, phase in phases.items():
+        if phase in HALTS:  # The halt is handed over to the schedule, which then ends it.
+            commands += [ac.SetPhase(*UNSIGNED, number, Phase.CLOSED), scheduled(number, phase)]
+        else:
+            commands.append(ac.SetPhase(*UNSIGNED, number, phase))
+    return commands
 
 
 def _missing_phases(due: Mapping[int, Change], venue_day: VenueDay) -> list[ac.SetPhase]:

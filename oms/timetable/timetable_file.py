@@ -90,6 +90,12 @@ def followed(path: Path, venue_zone: str) -> Timetable | None:
     return read_timetable(path, venue_zone)
 
 
+def has_groups(path: Path, venue_zone: str) -> bool:
+    """Whether the timetable in force has groups. Raises: as `read_timetable`."""
+    timetable = followed(path, venue_zone)
+    return timetable is not None and bool(timetable.groups)
+
+
 def read_timetable(path: Path, venue_zone: str) -> Timetable:
     """Read a timetable, in `venue_zone` unless it names another one. Raises: SettingsError."""
     try:

@@ -143,6 +143,14 @@ def test_operator_sets_shows_suspends_and_resumes(tmp_path, capsys):
         verbs.set_timetable(data, file)
         assert f"still halted in {symbol};" in capsys.readouterr().out
         assert phases(venue) == {Phase.CANCEL_ONLY, Phase.CONTINUOUS}
+        file.write_text(f'{file.read_text()}[groups.rare]\nsymbols = ["{symbol}"]\nday = {{}}')
+        verbs.set_timetable(data, file)
+        venue.administrator.set_phase(symbol, "PRE_OPEN")
+        venue.administrator.set_phase("all", "HALTED")
+        with pytest.raises(SettingsError, match="groups outside their times"):
+            venue.administrator.set_phase("all", "CONTINUOUS")
+        verbs.resume(data, end_halt=True)
+        assert phases(venue) == {Phase.PRE_OPEN, Phase.CONTINUOUS}
         assert venue.stop()[0] == TIMETABLE
 
 

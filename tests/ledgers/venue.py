@@ -127,6 +127,9 @@ class Operator(Asker):
     def session(self) -> AdminSession:
         return self._session
 
+    def has_groups(self) -> bool:
+        return False
+
     def time_zone(self) -> str:
         return "UTC"
 

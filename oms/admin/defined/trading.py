@@ -74,8 +74,19 @@ class SetPhase(Operation[Result], frozen=True, kw_only=True):
             return RowSelection(also=Also.ALL_INSTRUMENTS)
         return rows_named_by(self, symbols=[ALL] if self.symbol == _SYMBOL_ALL else ())
 
+    def opens_all(self) -> bool:
+        """Whether every instrument could trade, at once or when an auction ends."""
+        names = (phase.name for phase in (Phase.CONTINUOUS, *_AUCTIONS))
+        return self.symbol == ALL and self.phase.upper() in names
+
     def plan(self, facts: Facts) -> Plan[Result]:
         phase = phase_named(self.phase)
+        if facts.has_groups:
+            why = (
+                "it would open the schedule's groups outside their times; name a symbol, or end a"
+                " halt of the market with `oms admin timetable resume --end-halt`"
+            )
+            raise wrong(f"{phase.name} cannot be set for all instruments", why, "symbol")
         if self.seconds and phase not in _AUCTIONS:
             why = f"only an auction ends automatically, and {phase.name} is not an auction"
             raise wrong("--for cannot be used with this phase", why, "seconds")

@@ -21,11 +21,10 @@ from oms.config import load
 from oms.errors import CommandRejected, VenueUnavailable
 from oms.local.venue import LocalVenue
 from oms.messages.admin_commands import EndDay
-from oms.messages.enums import Phase
 from oms.messages.views import Directory, InstrumentView
 from oms.timetable import reopening
 from oms.timetable.keeper import LookAgain, read_venue_day
-from oms.timetable.kept_phases import KeptPhases
+from oms.timetable.kept_phases import KeptPhases, own_phase
 from oms.timetable.reopening import FormerPhase, Reopening
 from oms.timetable.timetable import Timetable
 from oms.timetable.timetable_file import read_timetable, suspension
@@ -141,7 +140,7 @@ def _print_phases(directory: Directory, returned: list[FormerPhase]) -> None:
 def print_by_phase(instruments: list[InstrumentView]) -> None:
     by_phase = defaultdict(list)
     for instrument in instruments:
-        by_phase[Phase(instrument.phase)].append(instrument)
+        by_phase[own_phase(instrument)].append(instrument)
     for phase, found in sorted(by_phase.items()):
         print(f"  {phase.name}: {halt_notes.symbols_of(found)}")
 

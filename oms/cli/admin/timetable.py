@@ -61,6 +61,7 @@ def set_timetable(
         timetable = read_timetable(file, venue.folder.venue.time_zone)
         require_process(venue, "the trading schedule was not changed")
         schedule_change.check_groups(venue, file, timetable)
+        schedule_change.check_open_day(venue, timetable)
         with atomic_file(venue.timetable) as installed:
             installed.write(file.read_bytes())
             up_service.own(venue.folder.path)  # The process must be able to read the new file.
@@ -146,13 +147,26 @@ def suspend(data: Data) -> None:
 
 
 @app.command()
-def resume(data: Data) -> None:
+def resume(
+    data: Data,
+    *,
+    end_halt: Annotated[
+        bool,
+        typer.Option(
+            "--end-halt",
+            help="End a halt of the market, and give each instrument its scheduled phase."
+            " Instruments that you have halted by symbol stay halted.",
+        ),
+    ] = False,
+) -> None:
     """Resume the trading schedule.
 
     Overdue changes of day and phase are applied immediately.
     """
     with contextlib.closing(_open_with_timetable(data)) as venue:
         require_process(venue, "the trading schedule was not resumed")
+        if end_halt:
+            schedule_change.end_halt(venue)
         suspension(venue.timetable).unlink(missing_ok=True)
         _start_process(venue)
     show(data)

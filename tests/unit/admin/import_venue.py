@@ -56,6 +56,9 @@ class ImportVenue(FakeVenue):
     def session(self):
         return session(self)
 
+    def has_groups(self):
+        return False
+
     def time_zone(self):
         return "UTC"
 

@@ -37,6 +37,7 @@ from oms.runtime.process_log import Log
 from oms.timetable.first_schedule import schedule_files
 from oms.timetable.follower import LOOK_S, Follower
 from oms.timetable.keeper import Clock
+from oms.timetable.missing_commands import cuts_day_short, resuming
 from oms.timetable.timetable_file import change_mark, suspension
 from tests.support.crash_load import new_seed
 from tests.support.older_rules import begin_with_rules
@@ -187,6 +188,7 @@ def test_a_halt_outlasts_the_schedule_and_is_logged(venue: Venue, halted: int) -
     assert venue.phase(TWO) == ("CONTINUOUS" if halted else "HALTED")
 
 
+PAPER = 'day = {"00:00" = "CONTINUOUS", "24:00" = "END"}'
 WEEKLY = """
 [groups.weekly]
 symbols = ["BIRCH"]
@@ -245,6 +247,33 @@ def install(venue: Venue, text: str) -> None:
     change_mark(written(venue.path.parent, text)).touch()
     venue.settle()
     assert not change_mark(venue.path).exists()
+
+
+def test_a_schedule_with_a_holiday_today_closes_the_market_until_it_is_corrected(venue) -> None:
+    install(venue, EXCHANGE.replace("2026-12-25", "2026-09-21"))
+    assert venue.phase(ONE) == "CLOSED"
+    install(venue, EXCHANGE)
+    assert venue.phase(ONE) == "CONTINUOUS"
+
+
+@pytest.mark.parametrize(
+    ("old", "hour", "is_short"), [(EXCHANGE, 15, True), (EXCHANGE, 13, False), (PAPER, 15, False)]
+)
+def test_a_schedule_that_would_end_running_hours_is_recognized(tmp_path, old, hour, is_short):
+    new = timetable(tmp_path, EXCHANGE.replace("2026-12-24", "2026-09-21"))
+    assert cuts_day_short(timetable(tmp_path, old), new, at(*MONDAY, hour)) == is_short
+
+
+def test_the_end_of_a_market_halt_gives_each_instrument_its_due_phase(tmp_path: Path) -> None:
+    venue = Venue(tmp_path, EXCHANGE + WEEKLY)
+    venue.go(2026, 9, 23, 11, 0)
+    venue.by_hand(set_phase(3, Phase.HALTED))
+    venue.by_hand(set_phase(0, Phase.HALTED))
+    venue.go(2026, 9, 23, 12, 5)
+    schedule = timetable(tmp_path, EXCHANGE + WEEKLY)
+    for command in resuming(schedule, venue.now_ns, venue.engine.directory()):
+        venue.by_hand(command)
+    assert [venue.phase(one) for one in (1, 2, 3)] == ["CONTINUOUS", "OPENING_AUCTION", "HALTED"]
 
 
 def test_a_corrected_schedule_sets_its_due_phase_and_leaves_halts_alone(venue: Venue) -> None:
