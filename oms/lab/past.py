@@ -131,16 +131,32 @@ class Past:
             venue.use_broker(broker)
         return venue, Tape(self.data, at=tape.at)
 
+    def parts(self) -> list[tuple[Moment, Moment]]:
+        """The start and the end of each part of the log between two snapshots, the latest first."""
+        return list(pairwise([Moment(0, 0, b""), *self._moments]))[::-1]
+
+    def events_between(self, start: Moment, end: int) -> Iterator[tuple[bytearray, int]]:
+        """The events up to the offset `end`, in pieces, each with the number of earlier events."""
+        engine, tape = Engine(is_embedded=True), Tape(self.data, at=start.end)
+        if start.state:
+            engine.restore(start.state)
+        while tape.at < end:
+            events, skipped = bytearray(), engine.event_seq
+            tape.end = min(tape.at + _SEARCHED_BYTES, end)
+            engine.play(tape, FOREVER_NS, 0, None, events)
+            yield events, skipped
+
     def endings(self, size_max: int) -> Iterator[tuple[Venue, int]]:
         """The venue at the end of the log, with the events of ever longer endings of the log.
 
-        Each comes with the number of earlier events. No ending has more than `size_max` bytes.
+        Each adds one of the `parts`, and comes with the number of earlier events. No ending has
+        more than `size_max` bytes.
         """
         venue, events = Venue(0), bytearray()
         venue.engine.restore(self._moments[-1].state)
         venue.moments.found += self._moments
         venue.go_on(self.data)
-        for start, end in reversed(list(pairwise([Moment(0, 0, b""), *self._moments]))):
+        for start, end in self.parts():
             if len(self.data) - start.end > size_max:
                 return
             engine = Engine(is_embedded=True)

@@ -22,9 +22,11 @@ from oms.history.log_files import LogFile, numbered
 from oms.history.replaying import existing_entries
 from oms.lab.past import Past
 from oms.lab.venue import Venue
+from oms.lab.why.mentions import end_of_mentions
 from oms.messages.decimals import SCALE
 from oms.messages.directory_parts import SETTINGS
 from oms.messages.enums import EventKind
+from oms.messages.event_dtype import EVENT_DTYPE
 from oms.messages.event_records import place_of
 from oms.messages.order import ENTERS, OrderState, happened
 from oms.messages.reasons import NameReject
@@ -194,23 +196,10 @@ class KeptLog:
 
     def find(self, query: OrderQuery) -> tuple[list[Found], Directory]:
         directory = self._venue.engine.directory()
-        owners = owners_of(directory)
-        sessions = [one for one, owner in owners.items() if query.user in ("", owner)]
-        return list(islice(self._matches(query, sessions), query.matches_max)), directory
-
-    def _matches(self, query: OrderQuery, sessions: list[int]) -> Iterator[Found]:
         # While this view exists, any other access to the events would copy all of them.
         records = self._venue.events.records()
-        first_row, end_row = _rows_of_day(records, query.date)
-        for end in range(end_row, first_row, -_ROWS_MAX):
-            start = max(end - _ROWS_MAX, first_row)
-            leading = max(start - _LEADING_MAX, 0)
-            rows = leading + np.flatnonzero(_may_be_called(records[leading:end], query))
-            rows = rows[(rows >= start) & np.isin(records["session_id"][rows], sessions)]
-            for row in rows[::-1].tolist():
-                data = records[max(row - _LEADING_MAX, 0) : row + 1].view(np.uint8).tobytes()
-                if order := _order_called(data, len(data) - EVENT_BYTES, query):
-                    yield Found(order, int(records["timestamp_ns"][row]), self._skipped + row + 1)
+        matches = _matches(records, self._skipped, query, _sessions_of(directory, query.user))
+        return list(islice(matches, query.matches_max)), directory
 
     def replay_from(self, time_ns: int) -> Replay:
         return _KeptReplay(self._venue, self._skipped, time_ns)
@@ -228,21 +217,58 @@ class SavedLog:
         self.description = self._past.description
 
     def find(self, query: OrderQuery) -> tuple[list[Found], Directory]:
-        # Only a search of the whole log finds every order with a name, and the start of any day.
-        is_ending_enough = query.is_order_id and not query.date
-        if is_ending_enough or len(self._past.data) <= ENDING_BYTES_MAX:
-            for venue, skipped in self._past.endings(ENDING_BYTES_MAX):
-                if skipped and not is_ending_enough:
+        # Only a search of the whole log finds the start of any day.
+        if not query.date or len(self._past.data) <= ENDING_BYTES_MAX:
+            for count, (venue, skipped) in enumerate(self._past.endings(ENDING_BYTES_MAX), 1):
+                if skipped and query.date:
                     continue
                 self._log = KeptLog(venue, skipped)
                 found, directory = self._log.find(query)
                 if found or not skipped:
-                    return found, directory
+                    earlier = self._before_ending(count, query, _sessions_of(directory, query.user))
+                    return [*found, *islice(earlier, query.matches_max - len(found))], directory
         self._log = StreamedLog(LogFile(self._path).entries)
         return self._log.find(query)
 
+    def _before_ending(self, count: int, query: OrderQuery, sessions: list[int]) -> Iterator[Found]:
+        """The matching orders before the last `count` parts of the log, newest first.
+
+        A part is replayed only up to its last command that may have the ID, and usually has none.
+        """
+        for start, end in self._past.parts()[count:]:
+            part = self._past.data[start.end : end.end]
+            size = end_of_mentions(part, query.name, _number_in(query.name), sessions)
+            if not size:
+                continue
+            found = deque[Found](maxlen=MATCHES_MAX)
+            for events, skipped in self._past.events_between(start, start.end + size):
+                matches = _matches(np.frombuffer(events, EVENT_DTYPE), skipped, query, sessions)
+                found += list(islice(matches, MATCHES_MAX))[::-1]
+            yield from reversed(found)
+
     def replay_from(self, time_ns: int) -> Replay:
         return self._log.replay_from(time_ns)
+
+
+def _sessions_of(directory: Directory, user: str) -> list[int]:
+    """The sessions of a user, or all sessions if the name is empty."""
+    return [one for one, owner in owners_of(directory).items() if user in ("", owner)]
+
+
+def _matches(
+    records: npt.NDArray[np.void], skipped: int, query: OrderQuery, sessions: list[int]
+) -> Iterator[Found]:
+    """The matching orders in the records, newest first. `skipped` events precede the records."""
+    first_row, end_row = _rows_of_day(records, query.date)
+    for end in range(end_row, first_row, -_ROWS_MAX):
+        start = max(end - _ROWS_MAX, first_row)
+        leading = max(start - _LEADING_MAX, 0)
+        rows = leading + np.flatnonzero(_may_be_called(records[leading:end], query))
+        rows = rows[(rows >= start) & np.isin(records["session_id"][rows], sessions)]
+        for row in rows[::-1].tolist():
+            data = records[max(row - _LEADING_MAX, 0) : row + 1].view(np.uint8).tobytes()
+            if order := _order_called(data, len(data) - EVENT_BYTES, query):
+                yield Found(order, int(records["timestamp_ns"][row]), skipped + row + 1)
 
 
 def _rows_of_day(records: npt.NDArray[np.void], date: int) -> tuple[int, int]:

@@ -5,7 +5,10 @@ import pytest
 from oms.errors import InvalidArgument
 from oms.lab import Market, moments, past
 from oms.lab.why import log as why_log
+from oms.lab.why import mentions
 from oms.lab.why.explain import explain
+from oms.messages.enums import CommandKind
+from oms.messages.records import pick
 
 
 @pytest.fixture(autouse=True)
@@ -91,6 +94,42 @@ def test_a_file_is_searched_from_its_end_and_streamed_beyond_the_limit(tmp_path,
         assert str(explain(log, str(order.order_id))) == str(day.why(order))
         ways.append(type(log._log))
     assert (ways[0], ways[-1]) == (why_log.StreamedLog, why_log.KeptLog)
+
+
+def test_only_the_parts_of_a_file_that_mention_an_id_are_replayed(tmp_path, monkeypatch):
+    day, orders = traded_day(10)
+    last = day.client().enter("AAPL", "BUY", 100, day.best[0], cl_ord_id="my-own-bid-1")
+    last.outcome()
+    day.save(tmp_path / "day.log")
+    monkeypatch.setattr(past, "MOMENT_EVERY_BYTES", 20_000)
+    replayed, events_between = [], past.Past.events_between
+
+    def counted(self, start, end):
+        replayed.append(start)
+        return events_between(self, start, end)
+
+    monkeypatch.setattr(past.Past, "events_between", counted)
+    log = why_log.SavedLog(tmp_path / "day.log")
+    assert len(log._past.parts()) > 4
+    assert "same ID" not in str(explain(log, str(last.urn), "GUEST"))
+    assert not replayed
+    told = str(explain(log, "my-own-bid-1"))
+    assert f"order {orders[1].order_id}, entered at" in told
+    assert told == str(day.why("my-own-bid-1"))
+    assert len(replayed) == 1
+
+
+@pytest.mark.parametrize("place", range(4))
+def test_a_mention_is_found_at_any_place_of_a_piece(place, monkeypatch):
+    monkeypatch.setattr(mentions, "_PIECE_BYTES", 128)
+    order = pick(CommandKind.NEW_ORDER, "session_id", "user_ref_num", "cl_ord_id").pack(3, 7, b"A1")
+    name = pick(CommandKind.ORDER_NAME, "client_order_id").pack(b"B" * 64)
+    log = memoryview(bytes(32) + order + name + bytes(32 * place))
+    assert mentions.end_of_mentions(log, "A1", 0, []) >= 160
+    assert mentions.end_of_mentions(log, "7", 7, [3]) == 160
+    assert mentions.end_of_mentions(log, "B" * 64, 0, []) >= 288
+    assert mentions.end_of_mentions(log, "7", 7, [4]) == 0
+    assert mentions.end_of_mentions(log, "A2", 0, [3]) == 0
 
 
 def test_the_market_goes_on_while_the_error_of_an_unknown_order_is_kept():
