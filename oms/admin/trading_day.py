@@ -80,6 +80,17 @@ def _second_of(when: datetime) -> int:
     return (when.astimezone(UTC) - _EPOCH) // timedelta(seconds=1)
 
 
+def second_text(time_s: float, there: tzinfo) -> str:
+    """For example "2026-12-22 10:15:03 Europe/Berlin". A repeated hour also has its UTC offset."""
+    try:
+        moment = datetime.fromtimestamp(time_s, there)
+    except OverflowError:  # The last hours of the year 9999 have no date east of Greenwich.
+        moment = datetime.fromtimestamp(time_s, UTC)
+    is_repeated = moment.replace(fold=0).utcoffset() != moment.replace(fold=1).utcoffset()
+    offset = f"{moment:%:z}" if is_repeated else ""
+    return f"{moment:%Y-%m-%d %H:%M:%S}{offset} {moment.tzinfo}"
+
+
 def zone(name: str) -> tzinfo:
     if name == "UTC":  # also on a machine without time zone tables
         return UTC

@@ -1,12 +1,13 @@
 """Judges a cluster's health by its nodes' status; no sockets. Digests are of one log index."""
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from datetime import UTC, datetime
+from datetime import UTC, tzinfo
 from enum import IntEnum
 from typing import Final
 
 import msgspec
 
+from oms.admin.trading_day import second_text
 from oms.datadir.last_words import Ending
 from oms.datadir.processes import COMPANIONS, HISTORY, TIMETABLE
 from oms.local.health_admission import TWO_HISTORIES, admission_findings, history_findings
@@ -73,20 +74,18 @@ class ServedCertificate(msgspec.Struct, frozen=True):
     has_reload_failed: bool  # the gateway cannot load its files, and serves what it loaded before
 
 
-def certificate_complaint(served: ServedCertificate, *, now_s: float) -> str:
+def certificate_complaint(served: ServedCertificate, *, now_s: float, zone: tzinfo = UTC) -> str:
     """What is wrong with a gateway's certificate; empty if nothing is."""
     complaints = []
     if now_s > served.valid_until_s:
-        complaints.append(f"its TLS certificate expired at {_utc(served.valid_until_s)}")
+        end = second_text(served.valid_until_s, zone)
+        complaints.append(f"its TLS certificate expired at {end}")
     elif now_s < served.valid_from_s:
-        complaints.append(f"its TLS certificate is not valid before {_utc(served.valid_from_s)}")
+        start = second_text(served.valid_from_s, zone)
+        complaints.append(f"its TLS certificate is not valid before {start}")
     if served.has_reload_failed:
         complaints.append("it cannot load its TLS certificate files, and would not start again")
     return "; ".join(complaints)
-
-
-def _utc(time_s: float) -> str:
-    return f"{datetime.fromtimestamp(time_s, UTC):%Y-%m-%d %H:%M:%S} UTC"
 
 
 def comparable(statuses: Mapping[str, Status | None]) -> dict[str, Status]:
@@ -120,6 +119,7 @@ def judge(
     unreached: Sequence[Finding] = (),
     log_ahead_ns: int = 0,
     is_for_restart: bool = False,
+    zone: tzinfo = UTC,
 ) -> Health:
     """`digests`: at log index `compared_at`, of the nodes that had them. `ended`: gateways and
     other processes that do not run, with what this machine sees of each. `endings`: why.
@@ -133,7 +133,7 @@ def judge(
     responses = list(answering.values())
     losses = [one for one in loss_findings(responses) if one.subject in statuses]
     tolerable = [
-        *clock_findings(responses, len(statuses)),
+        *clock_findings(responses, len(statuses), zone),
         *log_findings(log_ahead_ns),
         *slow_disks,
         *damage_findings(responses),

@@ -1,9 +1,10 @@
 """The health check's findings about clocks. Pure. None of them endangers a restart."""
 
 from collections.abc import Iterator, Sequence
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, timedelta, tzinfo
 from typing import Final
 
+from oms.admin.trading_day import second_text
 from oms.bounds import CLOCK_SKEW_MAX_NS
 from oms.local.health_finding import Finding
 from oms.messages.node_status import CLOCK_PENDING, CLOCK_PROVISIONAL, Status
@@ -12,7 +13,9 @@ LOG: Final = "the log"
 APART_NS: Final = 1_000_000_000  # Clocks that differ by less than this agree.
 
 
-def clock_findings(statuses: Sequence[Status], node_count: int) -> Iterator[Finding]:
+def clock_findings(
+    statuses: Sequence[Status], node_count: int, zone: tzinfo = UTC
+) -> Iterator[Finding]:
     """Find refused steps, and clocks that differ from the other nodes' clocks."""
     acceptable = {status.node_id for status in nodes_to_accept(statuses, node_count)}
     for status in statuses:
@@ -29,14 +32,14 @@ def clock_findings(statuses: Sequence[Status], node_count: int) -> Iterator[Find
                 status.node_id,
                 f"its host's clock is {duration(status.refused_step_ns)} ahead of another node's,"
                 " and the venue uses the earlier time until a majority agrees",
-                f"if it is really {utc(host_time_ns(status))}, correct the other hosts' clocks;"
-                f" otherwise {remedy}",
+                f"if it is really {host_time_text(status, zone)}, correct the other hosts'"
+                f" clocks; otherwise {remedy}",
             )
         elif status.refused_step_ns:
             if status.node_id in acceptable:
                 remedy = (
-                    f"if it is really {utc(host_time_ns(status))}, run `oms cluster accept-time`;"
-                    " otherwise correct the hosts' clocks"
+                    f"if it is really {host_time_text(status, zone)}, run"
+                    " `oms cluster accept-time`; otherwise correct the hosts' clocks"
                 )
             text = (
                 f"its host's clock is {duration(status.refused_step_ns)} ahead of the venue's time,"
@@ -95,8 +98,8 @@ def duration(duration_ns: int) -> str:
     return f"{seconds:,.1f} s" if seconds < 120 else f"{timedelta(seconds=round(seconds))}"
 
 
-def utc(time_ns: int) -> str:
-    return f"{datetime.fromtimestamp(time_ns // 1_000_000_000, UTC):%Y-%m-%d %H:%M:%S} UTC"
+def host_time_text(status: Status, zone: tzinfo) -> str:
+    return second_text(host_time_ns(status) // 1_000_000_000, zone)
 
 
 def clock_differs(status: Status) -> bool:

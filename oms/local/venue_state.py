@@ -209,7 +209,8 @@ class VenueState(VenueLayout):
             return f"\n{self.folder.kept_out[name]}"
         ending = self._processes.ending(name)
         why = "" if ending is None else f"\n--- {name} exited: {ending.why}"
-        return f"\n--- last lines of {self.log_file(name)}\n{self._processes.log_tail(name)}{why}"
+        tail = self._processes.log_tail(name, self.folder.zone)
+        return f"\n--- last lines of {self.log_file(name)}\n{tail}{why}"
 
 
 def _cause(ending: Ending | None) -> str:

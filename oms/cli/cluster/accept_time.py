@@ -1,5 +1,6 @@
 """`oms cluster accept-time`: lets the nodes adopt a forward step of their hosts' clocks."""
 
+from datetime import tzinfo
 from typing import Final
 
 import typer
@@ -9,7 +10,7 @@ from oms.cli.cluster.probes import simultaneous_statuses
 from oms.cli.options import Data
 from oms.cli.texts import say
 from oms.errors import CommandRejected, OutcomeUnknown, VenueUnavailable
-from oms.local.health_clocks import duration, host_time_ns, nodes_to_accept, utc
+from oms.local.health_clocks import duration, host_time_text, nodes_to_accept
 from oms.local.venue import LocalVenue
 from oms.messages import link
 
@@ -31,6 +32,7 @@ def accept_time(data: Data) -> None:
     Example: oms cluster accept-time
     """
     venue = LocalVenue.open(data)
+    zone = venue.folder.zone
     with NodeRequests(venue.nodes, venue.keys) as requests:
         answers = simultaneous_statuses(requests, venue.asked())
         statuses = [status for status in answers.values() if status is not None]
@@ -44,14 +46,14 @@ def accept_time(data: Data) -> None:
             return
         chosen = nodes_to_accept(statuses, len(venue.nodes))
         if not chosen:
-            times = ", ".join(f"{one.node_id} has {utc(host_time_ns(one))}" for one in statuses)
+            times = ", ".join(f"{one.node_id} has {host_time_text(one, zone)}" for one in statuses)
             raise CommandRejected(
                 what=_UNCHANGED,
                 why=f"no majority of the nodes' hosts shows the new time: {times}",
                 do="correct the clocks that are wrong",
                 read=_READ,
             )
-        _accept(requests, chosen)
+        _accept(requests, chosen, zone)
     for status in refusing:
         if status not in chosen:
             say(f"the host of {status.node_id} shows yet another time; correct its clock")
@@ -67,7 +69,7 @@ def _require_majority(statuses: list[link.Status], node_count: int) -> None:
         )
 
 
-def _accept(requests: NodeRequests, chosen: list[link.Status]) -> None:
+def _accept(requests: NodeRequests, chosen: list[link.Status], zone: tzinfo) -> None:
     names = [status.node_id for status in chosen]
     answers = requests.ask_all(link.AcceptClock(), link.Status, ACCEPT_S, names)
     if silent := [name for name, status in answers.items() if status is None]:
@@ -77,5 +79,5 @@ def _accept(requests: NodeRequests, chosen: list[link.Status]) -> None:
             do="check `oms cluster health`; it is safe to repeat the command",
             read=_READ,
         )
-    step_ns, time_ns = chosen[0].refused_step_ns, host_time_ns(chosen[0])
-    print(f"{', '.join(names)} accepted a step of {duration(step_ns)}; the time is {utc(time_ns)}")
+    step_ns, time = chosen[0].refused_step_ns, host_time_text(chosen[0], zone)
+    print(f"{', '.join(names)} accepted a step of {duration(step_ns)}; the time is {time}")

@@ -9,6 +9,7 @@ import ssl
 import time
 from collections.abc import Collection
 from concurrent.futures import ThreadPoolExecutor
+from datetime import tzinfo
 from functools import partial
 from typing import Final
 
@@ -37,18 +38,18 @@ def certificate_complaints(
     ]
     if not gateways:
         return {}
-    check = partial(_complaint, now_s=now_s or time.time())
+    check = partial(_complaint, now_s=now_s or time.time(), zone=folder.zone)
     with ThreadPoolExecutor(len(gateways)) as threads:
         complaints = zip(gateways, threads.map(check, gateways), strict=True)
         return {gateway.name: complaint for gateway, complaint in complaints if complaint}
 
 
-def _complaint(gateway: GatewayAddress, *, now_s: float) -> str:
+def _complaint(gateway: GatewayAddress, *, now_s: float, zone: tzinfo) -> str:
     try:
         served = _served_by(gateway)
     except TimeoutError:
         return "does not respond to a TLS handshake, so its certificate is unknown"
-    return "" if served is None else certificate_complaint(served, now_s=now_s)
+    return "" if served is None else certificate_complaint(served, now_s=now_s, zone=zone)
 
 
 def _may_use_tls(folder: DataFolder, name: str) -> bool:

@@ -78,7 +78,8 @@ def book(
             for side in ("bid", "ask") for what in ("", "_quantity")]  # fmt: skip
     names = ["bid", "ask", "spread", "bid_depth", "ask_depth", *each]
     asked = Report({"time": Holds.TIME} | dict.fromkeys(names, Holds.AMOUNT), "", frozenset(each))
-    with output(out) as target, log_of(ReportPaths(data, None, file, partial)) as log:
+    places = ReportPaths(data, None, file, partial)
+    with output(out) as target, log_of(places) as log:
         engine = Engine()
         with interruptible(NOTHING_WRITTEN), log_progress("replay", log) as on_progress:
             entries = entries_with_progress(log, on_progress)
@@ -87,7 +88,7 @@ def book(
         rows = _rows(engine, log.entries(begun + 1), instrument_id, every_ns, levels)
         rows = with_price_factor(asked, description_of(log), rows)
         report = described(asked, description_of(log))
-        FORMS[form](target, in_venue_zone(report, data, file) if form == "table" else report, rows)
+        FORMS[form](target, in_venue_zone(report, places) if form == "table" else report, rows)
 
 
 def _replay_to_day(

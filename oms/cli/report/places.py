@@ -1,5 +1,6 @@
 """Options of `oms report` that name a log and the folder of its tables, and errors about them."""
 
+import contextlib
 from collections.abc import Iterable
 from pathlib import Path
 from typing import Annotated, Final, NamedTuple
@@ -10,7 +11,7 @@ from oms.admin.suggestions import there_are
 from oms.cli.options import VENUE
 from oms.cli.texts import say
 from oms.config import SettingsError
-from oms.datadir.folder import open_unchecked
+from oms.datadir.folder import VENUE_FILE, open_unchecked, read_venue
 from oms.errors import InvalidArgument, StorageError
 from oms.history import damage_mark, gaps
 from oms.history.gaps import MissingDays
@@ -69,11 +70,21 @@ def path_of(places: ReportPaths) -> Path:
     )
 
 
-def in_venue_zone(report: Report, data: Path | None, file: Path | None) -> Report:
-    """The report with the zone of the venue whose log it reads. A log file has its own zone."""
-    if data is None or file is not None:
+def in_venue_zone(report: Report, places: ReportPaths) -> Report:
+    """The report with the zone of the venue whose log or database it reads.
+
+    A log file has its own zone. A venue's database has none, so a copy elsewhere stays in UTC.
+    """
+    if places.file is not None:
         return report
-    return report._replace(time_zone=open_unchecked(data).venue.time_zone)
+    if places.data is not None:
+        return report._replace(time_zone=open_unchecked(places.data).venue.time_zone)
+    path = path_of(places).resolve()
+    data = path.parent.parent
+    if tables_of(data) == path:
+        with contextlib.suppress(SettingsError):  # The reader may have access only to the database.
+            return report._replace(time_zone=read_venue(data / VENUE_FILE).time_zone)
+    return report
 
 
 def wrong(why: str, do: str, kind: type[SettingsError] = InvalidArgument) -> SettingsError:

@@ -209,7 +209,7 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
                 else:
                     FORMS[form](file if asked.out else sys.stdout, report, found)
         if form == "table":
-            FORMS[form](file, in_venue_zone(report, asked.data, asked.file), iter(table))
+            FORMS[form](file, in_venue_zone(report, places), iter(table))
 
 
 def _write_statements(places: ReportPaths, filters: Filters, out: Path, form: str) -> None:

@@ -5,15 +5,16 @@ gateways' own logs too, because a failed TLS handshake leaves nothing in a wire 
 """
 
 from collections.abc import Iterator
+from datetime import datetime, tzinfo
 from typing import Final
 
 import msgspec
 
 from oms.datadir.folder import DataFolder, speaks_fix
 from oms.datadir.wire_log import SUFFIX, Entry, generations, read_entries, time_text
+from oms.history.safe_text import time_of_day
 
 LINES_MAX: Final = 200
-_TIME_OF_DAY: Final = slice(11, 23)
 _MARKS: Final = {
     "in": ">",
     "out": "<",
@@ -41,17 +42,21 @@ def describe(folder: DataFolder, since_ns: int) -> str:
             logged = list(read_entries([folder.logs / f"{gateway.name}{SUFFIX}"], since_ns))
             entries += logged
             entries += _connections(folder, gateway.name, since_ns, with_closed=not logged)
+    if not entries:
+        return "The FIX gateways logged no message during this test."
     entries.sort(key=lambda entry: entry.time)
     omitted, last = entries[:-LINES_MAX], entries[-LINES_MAX:]
-    lines = [_text(entry) for entry in omitted if entry.event == "refused"][:LINES_MAX]
+    zone = folder.zone
+    lines = [_text(entry, zone) for entry in omitted if entry.event == "refused"][:LINES_MAX]
     if omitted:
         lines.append(f"(the last {LINES_MAX} of {len(entries)} lines follow)")
-    lines += map(_text, last)
-    return "\n".join(lines) or "The FIX gateways logged no message during this test."
+    lines += (_text(entry, zone) for entry in last)
+    return "\n".join([*lines, f"(the times are in {zone})"])
 
 
-def _text(entry: Entry) -> str:
-    place = f"{entry.time[_TIME_OF_DAY]} {entry.gateway} {entry.sender}"
+def _text(entry: Entry, zone: tzinfo) -> str:
+    time = time_of_day(datetime.fromisoformat(entry.time).astimezone(zone))
+    place = f"{time} {entry.gateway} {entry.sender}"
     return f"{place} {_MARKS[entry.event]} {entry.text}"
 
 

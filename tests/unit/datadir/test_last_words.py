@@ -53,6 +53,7 @@ def test_a_process_without_memory_is_said_to_be_one(last: str) -> None:
 
 def test_lines_are_shown_with_their_time_and_lines() -> None:
     """What is no object is shown as it is."""
-    assert readable(line("info", "role", leader="n1")) == "2026-12-22 02:05:45 info role leader=n1"
+    role = line("info", "role", leader="n1")
+    assert readable(role) == "2026-12-22 02:05:45 UTC info role leader=n1"
     assert readable(line("error", "x", reason="a\nb")).endswith("error x reason=a\n    b")
     assert readable("Traceback") == "Traceback"

@@ -1,6 +1,7 @@
 """Healthy, degraded, nobody accepts, different: what an exit code of `oms cluster health` means."""
 
 import re
+from zoneinfo import ZoneInfo
 
 import msgspec
 import pytest
@@ -239,6 +240,19 @@ def test_who_is_not_well_is_told_what_to_do(
 def test_a_certificate_is_valid_within_its_period(now_s: int, complaint: str) -> None:
     served = ServedCertificate(valid_from_s=60, valid_until_s=120, has_reload_failed=False)
     assert certificate_complaint(served, now_s=now_s) == complaint
+
+
+@pytest.mark.parametrize(
+    ("start_s", "text"),
+    [
+        (60, "1970-01-01 01:01:00 Europe/Berlin"),
+        (1_792_891_800, "2026-10-25 02:30:00+01:00 Europe/Berlin"),
+        (253_402_300_799, "9999-12-31 23:59:59 UTC"),
+    ],
+)
+def test_a_certificates_time_is_in_the_venues_zone(start_s: int, text: str) -> None:
+    served = ServedCertificate(start_s, start_s, has_reload_failed=False)
+    assert certificate_complaint(served, now_s=0, zone=ZoneInfo("Europe/Berlin")).endswith(text)
 
 
 def test_a_bad_certificate_degrades_the_cluster() -> None:

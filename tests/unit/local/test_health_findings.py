@@ -1,5 +1,7 @@
 """The health check's findings about clocks, lost entries, stalls, links and disks."""
 
+from zoneinfo import ZoneInfo
+
 import pytest
 from msgspec.structs import replace
 
@@ -40,6 +42,11 @@ CLOCK_TROUBLES = [
     (cluster(n3={"clock_skew_ns": -DAY_NS, "may_lead": False}), 0, "correct the clock"),
     (cluster(), DAY_NS, "if the hosts' clocks are behind, correct them"),
 ]
+
+
+def test_a_hosts_time_is_in_the_venues_zone():
+    found = look(cluster(n1=STEPPED, n2=STEPPED, n3=STEPPED), zone=ZoneInfo("Asia/Tokyo"))
+    assert "if it is really 1970-01-02 09:00:00 Asia/Tokyo" in hint(found)
 
 
 @pytest.mark.parametrize(("statuses", "log_ahead_ns", "remedy"), CLOCK_TROUBLES)

@@ -8,11 +8,17 @@ from typer.testing import CliRunner
 
 from oms.cli.line_times import LineTimes
 from oms.cli.main import app
+from oms.cli.report.places import ReportPaths, in_venue_zone
 from oms.client import Terms
+from oms.datadir.folder import FORMAT_VERSION, DataFolder, GatewayAddress, VenueFile, to_toml
 from oms.errors import InvalidArgument
+from oms.history.reports import ORDERS
+from oms.history.store import tables_of
 from oms.lab import Market
 from oms.lab.why import prices
 from oms.lab.why.explain import explain
+from oms.local.testvenue.fix_failure import describe
+from oms.local.venue import LocalVenue
 
 BERLIN = ZoneInfo("Europe/Berlin")
 FRIDAY, MONDAY, TUESDAY = "2026-03-27", "2026-03-30", "2026-03-31"
@@ -170,6 +176,21 @@ def test_a_long_life_keeps_its_halts(market):
     ]  # fmt: skip
 
 
+def test_an_extended_auction_has_its_own_line(market):
+    market.admin("bands", "WEIN", "--static", 100, "--for", 120)
+    market.admin("phase", "WEIN", "HALTED")
+    market.admin("phase", "WEIN", "OPENING_AUCTION")
+    order = enter(market, "U1", "BUY", 100, "47.00")
+    enter(market, "U2", "SELL", 40, "47.00")
+    market.sleep(60)
+    market.admin("phase", "WEIN", "CONTINUOUS")
+    extended = "the auction is extended, because its price is outside the price band"
+    assert [line for line in why(market, order).lines if "auction" in line[1]] == [
+        ("09:00:00.000", "the instrument is in the opening auction"),
+        ("09:01:00.000", extended),
+    ]
+
+
 def test_a_reused_id_names_the_other_orders_and_a_date_selects_one(market, tmp_path):
     first = enter(market, "U1", "BUY", 1, "47.00", cl_ord_id="G")
     start_day(market, MONDAY)
@@ -226,6 +247,20 @@ def test_a_table_has_the_venues_times_and_csv_has_utc(market, tmp_path):
     assert f"{MONDAY}T09:00:00.000+02:00" in table.stdout
     assert f"{FRIDAY}T08:00:00.0" in text.stdout
     assert f"{MONDAY}T07:00:00.0" in text.stdout
+
+
+def test_messages_about_a_venues_directory_use_its_zone(tmp_path):
+    venue = VenueFile(FORMAT_VERSION, "0" * 16, [], [GatewayAddress("f1", "", "fix")], BERLIN.key)
+    (tmp_path / "venue.toml").write_text(to_toml(venue))
+    for store, zone in (tables_of(tmp_path).parent, BERLIN.key), (tmp_path / "copy", "UTC"):
+        assert in_venue_zone(ORDERS, ReportPaths(None, store, None)).time_zone == zone
+    folder = DataFolder(tmp_path, venue)
+    folder.logs.mkdir()
+    (folder.logs / "f1.log").write_text('{"ts": 1000000, "event": "tls_refused", "reason": "x"}')
+    assert describe(folder, 0).splitlines() == [
+        "01:00:00.001 f1 ? Logon refused: x", "(the times are in Europe/Berlin)",
+    ]  # fmt: skip
+    assert "\n1970-01-01 01:00:00 Europe/Berlin " in LocalVenue(folder).last_lines("f1")
 
 
 def test_a_listing_names_each_date_and_marks_a_repeated_hour(capsys):
