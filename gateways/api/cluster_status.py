@@ -50,6 +50,7 @@ def cluster(venue: Venue) -> c.Cluster:
             c.LeaderChange(write_time(time_ns), name, term) for time_ns, name, term in view.changes
         ],
         gateways=venue.logged_in.gateways(),
+        time_zone=venue.time_zone,
     )
 
 

@@ -555,6 +555,7 @@ class Cluster(msgspec.Struct, frozen=True, kw_only=True):
     history: int = 0  # It changes with each restore from a backup, and is 0 before the first.
     restored_at: str | None = None
     unheard: list[str] = []
+    time_zone: str = "UTC"
 
 
 class Fault(msgspec.Struct, frozen=True):

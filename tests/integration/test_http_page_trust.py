@@ -1,5 +1,8 @@
 """The console sends only what its buttons name, and shows only what is true."""
 
+from datetime import datetime
+from zoneinfo import ZoneInfo
+
 import pytest
 
 from tests.support.browser import DRIVER, browser
@@ -92,6 +95,34 @@ def every_editable_field_of_a_change_is_sent(console):
     assert console.text("#send").endswith("10 OAK at 99.00, until 2026-09-24 09:00 UTC")
     console.press("#send")
     console.expect(lambda: console.orders()[0]["expire_at"][:19], "2026-09-24T09:00:00")
+
+
+@case
+def times_are_in_the_venues_zone(console):
+    zone = ZoneInfo("America/St_Johns")
+    console.world.api.server._service.venue.time_zone = zone.key
+    console.expect("#zone", "Times in America/St_Johns")
+    console.order("BUY", 1, "100.05")
+    # The expiry is the second 01:30 of that night.
+    console.order("BUY", 10, "99.00", time_in_force="GTD", expire_at="2026-11-01T05:00:00Z")
+    [fill] = console.get("/v1/executions?account=A1")["executions"]
+    local = datetime.fromisoformat(fill["time"]).astimezone(zone)
+    console.page.wait(lambda: f"{local:%Y-%m-%d %H:%M} {zone}" in console.text("#legend"))
+    console.page.wait(lambda: f"{local:%H:%M:%S}" in console.text("#tape"))
+    begin_change(console)
+    assert console.page.run("return ticket.expire_at.value") == "2026-11-01T01:30"
+    console.fill(order_qty="20")
+    console.press("#send")
+    console.expect(lambda: console.open_orders()[0]["order_qty"], "20")
+    assert console.open_orders()[0]["expire_at"][:19] == "2026-11-01T05:00:00"
+    console.page.wait(lambda: console.text("#send").startswith(("Buy", "Enter")))
+    begin_change(console)
+    console.fill(expire_at="2027-03-14T02:30")
+    assert "does not exist in America/St_Johns" in console.text("#send")
+    console.fill(expire_at="2026-09-24T09:00")
+    assert console.text("#send").endswith("until 2026-09-24 09:00 America/St_Johns")
+    console.press("#send")
+    console.expect(lambda: console.open_orders()[0]["expire_at"][:19], "2026-09-24T11:30:00")
 
 
 @case

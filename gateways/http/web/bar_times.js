@@ -1,17 +1,9 @@
 // The times of the chart's bars, in milliseconds. A daily bar begins at midnight in the time zone of
 // the venue's schedule, and all shorter bars are counted in UTC.
+import {localText, localTime, venueZone} from "./venue_time.js";
 
 export const DAY_MINUTES = 1440;
 const MINUTE_MS = 60000;
-const formats = new Map(); // The keys are time zones.
-
-/** The time that a clock in the zone shows, as if that were UTC. */
-function localTime(ms, timeZone) {
-  if (timeZone === "UTC") return ms;
-  if (!formats.has(timeZone)) formats.set(timeZone, new Intl.DateTimeFormat("en-US", {timeZone, timeZoneName: "longOffset"}));
-  const [, sign, hours = 0, minutes = 0] = formats.get(timeZone).format(ms).match(/GMT(?:(.)(\d+):(\d+))?/);
-  return ms + (sign === "+" ? 1 : -1) * (hours * 60 + +minutes) * MINUTE_MS;
-}
 
 /** The start of the bar that contains a time. */
 export function barStart(ms, minutes, zone) {
@@ -21,8 +13,11 @@ export function barStart(ms, minutes, zone) {
   return localTime(start, zone) < localStart ? guess : start; // A change of the offset can skip midnight.
 }
 
+/** The zone of a bar's label. A daily bar keeps the date of the zone in which the bar begins. */
+export const labelZone = (minutes, zone) => (minutes === DAY_MINUTES ? zone : venueZone);
+
 /** A bar's start as "2026-03-02 14:30", or only its date if it is a daily bar. */
 export function barTime(ms, minutes, zone) {
-  const text = new Date(localTime(ms, zone)).toISOString().replace("T", " ");
+  const text = localText(ms, labelZone(minutes, zone)).replace("T", " ");
   return text.slice(0, minutes === DAY_MINUTES ? 10 : 16);
 }

@@ -1,5 +1,5 @@
 // The price chart of the Market page, with the user's fills and open orders.
-import {barTime} from "./bar_times.js";
+import {barTime, labelZone} from "./bar_times.js";
 import {drawCandles} from "./draw.js";
 import {followPointers} from "./gestures.js";
 import {keepTrying, loadBars, loadEarlierBars} from "./loading.js";
@@ -49,7 +49,7 @@ export function paintChart() {
   put($("chartNote"), note());
   $("chartNote").title = note();
   if (!bar) return put($("legend"), state.barsSeq === null || state.barsBefore ? "" : "No trades");
-  const time = `${barTime(Date.parse(bar.time), minutes, zone)}${bar.is_simulated ? " (simulated)" : ""}`;
+  const time = `${barTime(Date.parse(bar.time), minutes, zone)} ${labelZone(minutes, zone)}${bar.is_simulated ? " (simulated)" : ""}`;
   const prices = ["open", "high", "low", "close"].map((name) => `${name} ${price(bar[name])}`);
   put($("legend"), [time, ...prices, `volume ${grouped(bar.qty)}`].join("   "));
 }
@@ -61,7 +61,7 @@ function note() {
   if (!areBarsAdjusted) return "The prices are not adjusted for splits.";
   const since = Date.parse(barsSince), oldest = bars[Math.max(0, Math.floor(bars.length - view.back - view.count))];
   const reachesGap = oldest === bars[0] || Date.parse(oldest?.time) < since;
-  return barsSince && reachesGap ? `Trades before ${barTime(since, 1, "UTC")} require the reporting database.` : "";
+  return barsSince && reachesGap ? `Trades before ${barTime(since, 1)} require the reporting database.` : "";
 }
 
 function paintSoon() {

@@ -1,8 +1,9 @@
 // Page Cluster: the nodes, who led since when, and the gateways. The last kill of a demo is drawn by status_bar.js.
 import {listNodes, summarize} from "./cluster_summary.js";
 import {grouped} from "./numbers.js";
-import {$, clock, fillTable, put} from "./rows.js";
+import {$, fillTable, put} from "./rows.js";
 import {isClusterUnknown, state} from "./state.js";
+import {clock} from "./venue_time.js";
 
 const changeColumns = {
   Time: (one) => clock(one.time),

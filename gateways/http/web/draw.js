@@ -1,6 +1,7 @@
 // What is drawn: candles, the minute of answer times, and the sail that a killed leader leaves.
 import {barStart, barTime} from "./bar_times.js";
 import {grouped} from "./numbers.js";
+import {clock, localTime} from "./venue_time.js";
 
 let inks = {}; // colors of the theme, as a canvas wants them
 export const forgetInks = () => (inks = {});
@@ -52,7 +53,7 @@ function steps(low, high, most) {
   for (let i = Math.ceil(low / step); i * step <= high; i++) found.push(i * step);
   return found;
 }
-const hourAndMinute = (ms) => new Date(ms).toISOString().slice(11, 16);
+const hourAndMinute = (ms) => clock(ms).slice(0, 5);
 /** Minutes from one time on the axis to the next. */
 const apart = (pixels) => [1, 2, 5, 10, 15, 30, 60, 120, 240, 480].find((some) => some * pixels > 80) ?? 1440;
 
@@ -215,7 +216,8 @@ export function drawCurve(canvas, points) {
     write(grouped(String(Math.round(value * 100) / 100)), width - 12, y(value), ink("soft"), "right");
   }
   const every = apart(right / (last - first));
-  for (let minute = Math.ceil(first / every) * every; minute <= last; minute += every)
+  const offset = (localTime(points[0][0]) - points[0][0]) / 60000; // The labels are round times at the venue.
+  for (let minute = Math.ceil((first + offset) / every) * every - offset; minute <= last; minute += every)
     if (x(minute) > 20) write(hourAndMinute(minute * 60000), x(minute), floor + 12, ink("soft"), "center");
   const curve = points.map(([time, value]) => [x(time / 60000), y(value)]);
   path(curve, ink("mark"), 1, 2);

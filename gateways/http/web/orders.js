@@ -9,6 +9,7 @@ import {isOpen, state} from "./state.js";
 import {
   detailedOrderColumns, handleButtons, historyNote, newestOrders, paintCancelAll,
 } from "./tables.js";
+import {clock} from "./venue_time.js";
 import {inWords, pricing, verb} from "./words.js";
 
 const FILTERS = {All: () => true, Open: isOpen, Closed: (order) => !isOpen(order)};
@@ -74,7 +75,7 @@ async function showHistory(order, version) {
     const {events} = await (isRejected ? loadRejection(order) : call("GET", `/v1/orders/${order.order_id}/events`));
     for (const event of events) {
       const item = make("li", EVENTS[event.event]?.(event) ?? inWords(event.event));
-      item.append(make("span", `${event.time.slice(11, 26)}   event ${grouped(event.order.seq)}`));
+      item.append(make("span", `${clock(event.time)}${event.time.slice(19, 26)}   event ${grouped(event.order.seq)}`));
       list.append(item);
     }
   } catch (error) {

@@ -4,8 +4,9 @@ import {call, isUnknown, persist, readAll} from "./api.js";
 import {awaitDeadline, callWithDeadline, findOrder, isTurnedAway} from "./deadlines.js";
 import {counted, grouped} from "./numbers.js";
 import {averagePrice, price} from "./prices.js";
-import {clock, make} from "./rows.js";
+import {make} from "./rows.js";
 import {isOpen, isUntriggered, state, storeOrder} from "./state.js";
+import {clock} from "./venue_time.js";
 import {inWords, pastVerb, sideClass, verb} from "./words.js";
 
 const FIGURES = {needed: "required", had: "available"}; // These labels fit a lack of cash or shares.

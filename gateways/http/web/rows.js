@@ -7,7 +7,6 @@ const canHover = matchMedia("(hover: hover)"); // On a touch screen, :hover stay
 export const $ = (id) => document.getElementById(id);
 export const make = (tag, textContent = "", more) =>
   Object.assign(document.createElement(tag), {textContent, ...more});
-export const clock = (time) => new Date(time).toISOString().slice(11, 19);
 export const isPointedAt = (node) => node.matches(canHover.matches ? ":hover" : ":active");
 
 export function put(node, text, kind) {

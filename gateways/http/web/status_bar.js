@@ -4,8 +4,9 @@ import {call} from "./api.js";
 import {listNodes} from "./cluster_summary.js";
 import {drawPulse, drawSail} from "./draw.js";
 import {grouped} from "./numbers.js";
-import {$, clock, make, put} from "./rows.js";
+import {$, make, put, show} from "./rows.js";
 import {isClusterUnknown, staleSince, state} from "./state.js";
+import {clock, venueZone} from "./venue_time.js";
 
 const POLL_MS = 250;
 const SAMPLES_MAX = 240;
@@ -25,6 +26,7 @@ export function paintStatusBar() {
   const silence = since ? `no data since ${clock(since)}` : "";
   const noNode = !isUnknown && members.length && members.every((node) => !node.isUp) ? "no leader: no node responds" : "";
   put($("age"), isPaused ? "no leader: trading is paused" : silence || noNode);
+  show("zone", venueZone);
   document.body.classList.toggle("is-old", since > 0);
   drawPulse($("pulse"), demo.samples, demo.failover);
   for (const canvas of document.querySelectorAll(".sail")) {

@@ -3,17 +3,18 @@ import {positionProfit} from "./day_figures.js";
 import {cents, counted, grouped, money, profit, quotient, sum} from "./numbers.js";
 import {averagePrice, price} from "./prices.js";
 import {cancelAll, cancelOrder} from "./requests.js";
-import {clock, make, put} from "./rows.js";
+import {make, put} from "./rows.js";
 import {HISTORY_MAX, instrument, isOpen, isUntriggered, may, openOrders, quote, state} from "./state.js";
 import {beginChange, beginClose} from "./ticket.js";
+import {clock, localText} from "./venue_time.js";
 import {attributes, inWords, pastVerb, pricing, sideClass, verb} from "./words.js";
 
 const TAPE_ROWS = 40;
 
 /** A time, with its date unless that is the venue's present date. */
 function dated(time) {
-  const date = time.slice(0, 10);
-  const isToday = !state.cluster || date === state.cluster.time.slice(0, 10);
+  const date = localText(time).slice(0, 10);
+  const isToday = !state.cluster || date === localText(state.cluster.time).slice(0, 10);
   return [isToday ? clock(time) : `${date} ${clock(time)}`, "wraps"];
 }
 

@@ -14,6 +14,7 @@ import {
   arrange, CHANGEABLE, contents, currentSide, fields, form, read, setSide, sideButtons, TRAILS,
   write,
 } from "./ticket_form.js";
+import {localText} from "./venue_time.js";
 import {describeOrder, sideClass} from "./words.js";
 
 const REPEAT_MS = 500; // An unedited ticket that is sent again within this time is a double press.
@@ -66,7 +67,7 @@ function draftChange(values, problem) {
   for (const [field, value] of Object.entries(values)) {
     const before = field === "min_qty" ? null : original[field]; // It applies to one entry only.
     const isSame = field === "expire_at"
-      ? value.slice(0, 19) === before?.slice(0, 19)
+      ? before && localText(value) === localText(before) // The ticket cannot tell the two times of a repeated hour apart.
       : units(value) === units(before);
     if (value === null && TRAILS.includes(field)) continue; // The other field replaces this one.
     if (!isSame) body[field] = value ?? "0";
@@ -200,7 +201,7 @@ export function beginChange(order) {
     side: order.side === "BUY" ? "BUY" : "SELL",
     is_short: order.side === "SELL_SHORT",
     time_in_force: order.time_in_force === "GTT" ? "GTD" : order.time_in_force,
-    expire_at: order.expire_at?.slice(0, 19),
+    expire_at: order.expire_at && localText(order.expire_at),
     price: order.price && price(order.price),
     stop_price: order.stop_price && price(order.stop_price),
     min_qty: null,

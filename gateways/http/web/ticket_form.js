@@ -4,6 +4,7 @@ import {price} from "./prices.js";
 import {$} from "./rows.js";
 import {instrument} from "./state.js";
 import {explain, readNumber} from "./typed_numbers.js";
+import {instantOf, venueZone} from "./venue_time.js";
 
 export const form = $("ticket");
 export const fields = form.elements;
@@ -91,9 +92,10 @@ function readField(input) {
   if (input.type === "checkbox") return {value: input.checked || null};
   if (!input.value.trim() && !input.required) return {value: null};
   if (input.type === "datetime-local") {
-    const time = Date.parse(`${input.value}Z`);
-    if (!time) return {problem: "Enter the date and time at which the order expires."};
-    return {value: `${new Date(time).toISOString().slice(0, 19)}Z`};
+    if (!Date.parse(`${input.value}Z`)) return {problem: "Enter the date and time at which the order expires."};
+    const time = instantOf(input.value);
+    if (Number.isNaN(time)) return {problem: `That expiry time does not exist in ${venueZone}, because the clocks change.`};
+    return {value: new Date(time).toISOString().replace(/\.\d+/, "")};
   }
   if (input.name === "trail_percent") return readPercent(input);
   return input.dataset.noun ? readAmount(input) : {value: input.value};

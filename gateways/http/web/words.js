@@ -1,6 +1,7 @@
 // The terms that the console uses for the values of the API.
 import {grouped} from "./numbers.js";
 import {price} from "./prices.js";
+import {localText, venueZone} from "./venue_time.js";
 
 const WORDS = {
   NEW: "open",
@@ -44,9 +45,9 @@ export function pricing(order) {
 /** Every attribute of an order or a request that differs from the default. */
 export function attributes(order) {
   const shownPrice = (name) => grouped(price(order[name], order.symbol));
-  const expiry = order.expire_at?.slice(0, 19).replace("T", " ").replace(/:00$/, "");
+  const expiry = order.expire_at && localText(order.expire_at).replace("T", " ").replace(/:00$/, "");
   return [
-    expiry ? `until ${expiry} UTC` : order.time_in_force !== "DAY" && TIMES_IN_FORCE[order.time_in_force],
+    expiry ? `until ${expiry} ${venueZone}` : order.time_in_force !== "DAY" && TIMES_IN_FORCE[order.time_in_force],
     order.display_qty && `display ${grouped(order.display_qty)}`,
     order.min_qty && `minimum ${grouped(order.min_qty)}`,
     order.is_hidden && "hidden",
