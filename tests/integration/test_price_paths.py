@@ -127,7 +127,8 @@ def test_a_halt_ends_a_dry_period_and_paths_work_on_the_next_day(coins):
         run.wait(timeout=60)
     assert failure.value.cause == PathCause.MARKET_CLOSED
     coins.administrator.start_day()
-    coins.administrator.set_phase("all", "CONTINUOUS")
+    for symbol in "ETHUSDT", "all":
+        coins.administrator.set_phase(symbol, "CONTINUOUS")
     assert coins.paths.start("ETHUSDT", "gap to 2000").wait(timeout=60).price == 2_000
 
 
