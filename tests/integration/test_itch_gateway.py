@@ -130,7 +130,9 @@ def test_a_day_ends_and_another_begins(market, reader, tmp_path):
     assert reader(first, 1, name).until() == day
     date = f"{name[:4].decode()}-{name[4:6].decode()}-{name[6:8].decode()}"
     oms(market, "report", "itch", "--date", date, "--out", str(tmp_path / "day.itch"))
-    assert (tmp_path / "day.itch").read_bytes() == day
+    *saved, last = messages((tmp_path / "day.itch").read_bytes())
+    assert saved == list(messages(day))[: len(saved)]
+    assert (saved[-1][3], last[3]) == ((b"E",), (b"C",)), "the file must end with the day"
     later = reader(first)
     assert soupbin.parse_login_accepted(later.answer).session > name
     assert next(messages(later.until("S", b"O")))[0] == "S"

@@ -2,10 +2,14 @@
 
 import random
 import sqlite3
+import tempfile
 from contextlib import closing
+from pathlib import Path
 
 import pytest
 
+from oms.cli.report.itch import itch
+from oms.cli.report.lobster import lobster
 from oms.history import checks, reports
 from oms.history.completion import Completion
 from oms.history.following import open_projector, open_store
@@ -66,14 +70,24 @@ def reports_of(db, date):
     ]
 
 
+def market_data_of(days, day, folder):
+    """The contents of the day's ITCH file and LOBSTER files, by their names."""
+    out = Path(tempfile.mkdtemp(dir=folder))
+    source = {"file": days.write(folder / "log"), "date": f"2026-03-{day:02}"}
+    itch(out / "day.itch", **source)
+    lobster("ALDER", out / "alder", **source)
+    return {file.name: file.read_bytes() for file in out.iterdir()}
+
+
 def open_in_report(db, date):
     rows = reports.rows(db, reports.ORDERS, reports.Selection(date, date))
     orders = [dict(zip(reports.ORDERS.columns, row, strict=True)) for row in rows]
     return {order["order_id"] for order in orders if order["open"]}
 
 
-def check_days(seed, folder):
+def check_days(seed, folder, *, has_market_data):
     days, dice, saved = Days(seed), random.Random(f"{seed} days"), {}
+    market_data = {}
 
     def check(store):
         for date, expected in saved.items():
@@ -93,6 +107,8 @@ def check_days(seed, folder):
             days.end_day()
             update(store, days.read)
             saved[20260300 + day] = reports_of(store.db, 20260300 + day)
+            if has_market_data:
+                market_data[day] = market_data_of(days, day, folder)
             days.set_phase(Phase.CLOSED)  # The engine of the flow catches up.
             assert open_in_report(store.db, 20260300 + day) == days.open_orders()
             for _ in range(ROUNDS):
@@ -101,6 +117,7 @@ def check_days(seed, folder):
             check(store)
             days.begin(day + 1)
         assert not checks.damaged(store.db)
+    assert {day: market_data_of(days, day, folder) for day in market_data} == market_data
 
     with closing(Store(folder / "rebuilt")) as rebuilt:  # Transactions span the ends of days.
         projector = open_projector(rebuilt, CLUSTER_ID, days.read)
@@ -122,7 +139,7 @@ def check_days(seed, folder):
 @pytest.mark.parametrize("number", range(3))
 def test_a_finished_day_never_changes(number, tmp_path):
     print(f"QUORATE_SEED={seed_of_this_run()} number {number}")
-    check_days(f"{seed_of_this_run()}.{number}", tmp_path)
+    check_days(f"{seed_of_this_run()}.{number}", tmp_path, has_market_data=number < 3)
 
 
 @pytest.mark.slow

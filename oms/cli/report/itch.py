@@ -1,4 +1,8 @@
-"""`oms report itch`: writes a trading day as an ITCH 5.0 file, from the replayed log."""
+"""`oms report itch`: writes a trading day as an ITCH 5.0 file, from the replayed log.
+
+The file ends with the day, so that it never changes afterwards. The live stream of a day continues
+until the next day has started.
+"""
 
 from pathlib import Path
 from typing import Annotated, BinaryIO
@@ -55,7 +59,7 @@ def write_day(target: BinaryIO, places: ReportPaths, date: str | None) -> None:
         log_progress("replay", log) as on_progress,
     ):
         refuse_scaled(description_of(log))
-        engine, stream = Engine(), None
+        engine, stream, has_ended = Engine(), None, False
         symbols = Symbols(engine).symbol
         entries, missing = entries_with_progress(log, on_progress), list[MissingDays]()
         for log_index, entry in existing_entries(engine, entries, missing):
@@ -72,10 +76,14 @@ def write_day(target: BinaryIO, places: ReportPaths, date: str | None) -> None:
                     target.seek(0)  # only the end of the log shows which day is the last
                     target.truncate()
                     stream = ItchStream(lambda number: symbols(number).encode().ljust(8), day.price)
-            if stream is not None:
-                target.write(stream.take(events))
-                if stream.is_over:
-                    return
+                    has_ended = False
+            if stream is not None and not has_ended:
+                # The entry that starts a day can also have the end of the previous day.
+                ended = events[::EVENT_BYTES].find(EventKind.DAY_ENDED, max(started, 0))
+                has_ended = ended >= 0
+                target.write(stream.take(events[: (ended + 1) * EVENT_BYTES or None]))
+                if has_ended and wanted:
+                    break
         if stream is None:
             warn_of(missing)
             raise no_day(wanted, days)

@@ -99,9 +99,7 @@ def test_a_day_as_it_went(story, tmp_path):
         ("H", alder, b"H", b" ", b"SHUT"),
         ("A", 8, b"S", 10, alder, price),
         ("D", 6),
-        ("S", b"M"), ("S", b"E"),
-        ("H", alder, b"Q", b" ", b"PREO"),  # the next day takes over the order
-        ("S", b"C"),
+        ("S", b"M"), ("S", b"E"), ("S", b"C"),
     ]  # fmt: skip
 
 
@@ -113,6 +111,15 @@ def test_the_last_day_begins_with_what_has_lived_through_the_night(story, tmp_pa
         itch(story, tmp_path / "again.itch", "--date", SECOND_DAY).read_bytes()
         == (tmp_path / "day.itch").read_bytes()
     )
+
+
+def test_the_last_day_does_not_change_after_its_end(tmp_path):
+    market = Market()
+    market.client().enter("ALDER", "BUY", 1, "107.00", terms=Terms(lives_s=3_600)).outcome()
+    market.admin("day", "end")
+    at_the_end = itch(saved(market, tmp_path), tmp_path / "end.itch").read_bytes()
+    market.sleep(7_200)  # The order expires.
+    assert itch(saved(market, tmp_path), tmp_path / "evening.itch").read_bytes() == at_the_end
 
 
 def test_more_orders_live_on_than_an_entry_takes_over(tmp_path):
