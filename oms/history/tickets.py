@@ -45,9 +45,11 @@ FROM order_rows AS o CROSS JOIN kinds USING (kind) WHERE first_seq = :order AND 
 # The report's columns. The source of the lines is joined to the order `o`, whose kind is `k`.
 _DAY: Final = "(SELECT max(day) FROM days WHERE first_seq <= {seq})"
 _LINES: Final = f"""
-SELECT e.time_ns, {{what}}, {{reason}}, iif({{is_asked_for}}, s.user_name, ''), a.account, i.symbol,
+SELECT e.time_ns, {{what}}, {{reason}},
+  coalesce(u.user_name, iif({{is_asked_for}}, s.user_name, '')), a.account, i.symbol,
   k.side, {{price}}, {{quantity}}, {{open}}, {{order_id}}, e.log_index, {{seq}}, {{explanation}},
-  link_id(k.standing, o.order_id), link_role(k.standing), {as_of.id_at("client_order_id", "{seq}")},
+  link_id(k.standing, o.order_id), link_role(k.standing),
+  coalesce(c.client_order_id, {as_of.id_at("client_order_id", "{seq}")}),
   s.user_name, {as_of.PARTICIPANT}, {as_of.CAPACITY}, {as_of.parties_at("{seq}")},
   {as_of.isin_on(_DAY)}, :link, {{seq}}
 FROM order_rows AS o CROSS JOIN kinds AS k ON k.kind = o.kind
@@ -55,6 +57,9 @@ FROM order_rows AS o CROSS JOIN kinds AS k ON k.kind = o.kind
   LEFT JOIN instruments AS i ON i.instrument_id = o.instrument_id
   {{source}} LEFT JOIN entries AS e ON e.event_seq = {{entry_seq}}
   LEFT JOIN sessions AS s ON s.session_id = {as_of.session_at("{seq}")}
+  LEFT JOIN rejected_change_rows AS c ON c.event_seq = {{seq}}
+  LEFT JOIN sessions AS u ON u.session_id
+    = coalesce(c.session_id, (SELECT session_id FROM asker_rows WHERE event_seq = {{seq}}))
 WHERE o.first_seq = :order AND {{seq}} > :after AND {{seq}} <= :last_seq AND {{condition}}
 ORDER BY {{seq}}
 """
@@ -75,9 +80,16 @@ _HAD_LIMIT: Final = f"""coalesce((
   WHERE first_seq = :order AND changed_day > {_DAY.format(seq="v.event_seq")}
   ORDER BY changed_day LIMIT 1
 ), o.price_e4 IS NOT NULL)"""
+# A cancel with the reason USER that `asker_rows` lacks belongs to a mass cancel of the order's own
+# session. That does not hold for the rows of an older release, which has not written that table.
+_IS_OWN_REQUEST: Final = """v.is_asked_for OR v.what IN ('ACCEPTED', 'REJECTED')
+  OR v.reason = 'USER' AND v.event_seq > (SELECT coalesce(max(event_seq), 0) FROM migrations)"""
+_AMOUNT: Final = "iif(v.what = 'CANCEL_REJECTED', c.{0}, {1})"
 _OTHERS: Final = _LINES.format(
-    what="v.what", reason="v.reason", is_asked_for="v.is_asked_for",
-    price=f"iif({_HAD_LIMIT}, v.price_e4, NULL)", quantity="v.quantity_e4", open="v.open_e4",
+    what="v.what", reason="v.reason", is_asked_for=_IS_OWN_REQUEST,
+    price=_AMOUNT.format("price_e4", f"iif({_HAD_LIMIT}, v.price_e4, NULL)"),
+    quantity=_AMOUNT.format("quantity_e4", "v.quantity_e4"),
+    open=_AMOUNT.format("open_e4", "v.open_e4"),
     order_id="v.order_id", seq="v.event_seq", explanation="v.explanation",
     source="CROSS JOIN event_rows AS v ON v.first_seq = :order", entry_seq="v.event_seq - v.place",
     condition="v.what <> 'TRADE_BUSTED'",
@@ -98,7 +110,8 @@ _FILLS: Final = _LINES.format(
 # A bust does not change the open quantity, which is therefore that of the previous event.
 _OPEN_AT_BUST: Final = """(
   SELECT b.open_e4 FROM order_events AS b
-  WHERE b.first_seq = :order AND b.event_seq < f.busted_seq AND b.what <> 'TRADE_BUSTED'
+  WHERE b.first_seq = :order AND b.event_seq < f.busted_seq
+    AND b.what NOT IN ('TRADE_BUSTED', 'CANCEL_REJECTED')
   ORDER BY b.event_seq DESC LIMIT 1
 )"""
 _BUSTS: Final = _LINES.format(

@@ -48,7 +48,10 @@ MODELS = {
     ),
 }
 MOVES = f"SELECT what, amount_e4, balance_e4 FROM {{}} WHERE {DAYS} AND account_id = :account_id"
-EVENTS = "SELECT event_seq, what, order_id, quantity_e4 FROM order_events WHERE first_seq = ?"
+EVENTS = """
+SELECT event_seq, what, order_id, iif(what = 'CANCEL_REJECTED', c.quantity_e4, v.quantity_e4)
+FROM order_events AS v LEFT JOIN rejected_change_rows AS c USING (event_seq) WHERE first_seq = ?
+"""
 
 
 def paged(db, name: str, columns: str, wanted, limit: int) -> list[tuple]:

@@ -10,7 +10,17 @@ from msgspec.structs import replace
 from oms.history.store import FILE
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
-from oms.messages.enums import OUCH_POLICY, OrdType, Policy, TimeInForce
+from oms.messages.enums import (
+    OUCH_POLICY,
+    Entitlement,
+    KillScope,
+    OrdType,
+    Policy,
+    Protocol,
+    SessionOption,
+    TimeInForce,
+)
+from oms.messages.packing import pack_batch
 from oms.messages.party_fields import shortened
 from tests.properties.test_export import compare
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
@@ -160,3 +170,90 @@ def test_a_days_order_events_have_the_parties_of_their_time(store: Path) -> None
     compare(store.with_suffix(".raw"))
     assert "--symbol is required" in refused("order", "--store", store)
     assert "cannot be combined" in refused("order", "F1", *MONDAY, "--store", store)
+
+
+class Requests(DaysByHand):
+    """UNRTH and USTH can trade for NRTH, with their own sessions or through a gateway."""
+
+    GATEWAY = 5
+
+    def __init__(self, *, has_gateway: bool) -> None:
+        super().__init__("2026-03-02 14:00:00")
+        self._has_gateway = has_gateway
+        self.administer(
+            (ac.OpenSession, self.GATEWAY, 1, 0, Protocol.HTTP, SessionOption.ASKS_FOR_OTHERS),
+            (ac.OpenSession, 6, 2, 1, Protocol.HTTP),
+            (ac.OpenSession, 7, 3, 1, Protocol.HTTP),
+            (ac.Grant, 3, 1, Entitlement.ENTER),
+        )
+        for session_id in (5, 6, 7):
+            self.say(c.Login(session_id, 1, session_id))
+
+    def send(self, *requests: tuple) -> None:
+        """Append one entry. Each request is given with its user, its ID and the order meant."""
+        commands = []
+        for user, request, name, meant in requests:
+            asker = {"UNRTH": 6, "USTH": 7}[user]
+            sign = self._sign(self.GATEWAY if self._has_gateway else asker)
+            commands.append(c.Named(*sign, request, name, asker_session_id=asker, meant=meant))
+        self._time_ns += 1
+        self.entries.append(pack_batch(self._time_ns, commands))
+
+
+BID = c.NewOrder(
+    0, 0, 0, 0, 0, 0, 1, 1, BUY, OrdType.LIMIT, GTC, 1_000, 100_000, b"", b"", ord("Y"), ord("A"),
+    ord("N"), ord("N"),
+)  # fmt: skip
+CHANGE = c.ReplaceOrder(0, 0, 0, 0, 0, 0, 0, GTC, 1_200, 99_000, b"", ord("Y"), ord("N"))
+CANCEL = c.CancelOrder(0, 0, 0, 0, 0, 0, 0)
+
+
+@pytest.mark.parametrize("has_gateway", [False, True])
+def test_an_event_names_the_user_whose_request_caused_it(store: Path, *, has_gateway: bool) -> None:
+    days = Requests(has_gateway=has_gateway)
+    days.order("EAST", SELL, 100, "10.00")
+    days.send(
+        ("UNRTH", replace(BID, order_qty=110, time_in_force=TimeInForce.IOC), b"IOC", None),
+        ("UNRTH", replace(BID, price=100_001), b"TICK", None),
+        ("UNRTH", BID, b"A", None),
+    )
+    days.order("EAST", SELL, 100, "10.00")
+    by_number = c.Meant(order_id=3, of_session_id=6, of_user_ref_num=4)
+    days.send(("UNRTH", CHANGE, b"B", c.Meant(b"A")), ("USTH", CANCEL, b"C", by_number))
+    days.send(("UNRTH", BID, b"D", None))
+    days.send(("UNRTH", c.MassCancel(0, 0, 0, 0, Policy.WHOLE_ACCOUNT, 0, 1, 0, 0, b""), b"", None))
+    days.send(("UNRTH", BID, b"E", None))
+    days.administer((ac.AdminMassCancel, 0, 1, 0, 0))
+    found = [row for row in rows(store, days, "order", "--symbol", "ALDER") if row["side"] == "BUY"]
+    assert picked(found, "client_order_id", "what", "asked_by") == [
+        ("IOC", "ACCEPTED", "UNRTH"), ("IOC", "EXECUTED", "UNRTH"), ("IOC", "CANCELED", "UNRTH"),
+        ("TICK", "REJECTED", "UNRTH"),
+        ("A", "ACCEPTED", "UNRTH"), ("A", "EXECUTED", ""), ("B", "REPLACED", "UNRTH"),
+        ("B", "CANCELED", "USTH"),
+        ("D", "ACCEPTED", "UNRTH"), ("D", "CANCELED", "UNRTH"),
+        ("E", "ACCEPTED", "UNRTH"), ("E", "CANCELED", ""),
+    ]  # fmt: skip
+
+
+@pytest.mark.parametrize("has_gateway", [False, True])
+def test_a_rejected_change_has_the_terms_of_its_request(store: Path, *, has_gateway: bool) -> None:
+    days, meant = Requests(has_gateway=has_gateway), c.Meant(b"A")
+    days.send(("UNRTH", BID, b"A", None))
+    days.order("EAST", SELL, 100, "10.00")
+    by_number = c.Meant(order_id=1, of_session_id=6, of_user_ref_num=1)
+    days.administer((ac.SetKill, KillScope.INSTRUMENT, 1, 1))
+    days.send(
+        ("UNRTH", CHANGE, b"B", meant),
+        ("USTH", replace(CHANGE, policy=Policy.SAME_QUANTITY), b"C", by_number),
+        ("UNRTH", replace(CHANGE, policy=Policy.SAME_PRICE), b"D", meant),
+        ("UNRTH", CANCEL, b"B", meant),  # The ID has been used.
+    )
+    days.bust(1)
+    columns = "what", "asked_by", "client_order_id", "price", "quantity", "open"
+    assert picked(rows(store, days, "order", "A")[2:], *columns) == [
+        ("CANCEL_REJECTED", "UNRTH", "B", "9.9", "1200", "900"),
+        ("CANCEL_REJECTED", "USTH", "C", "9.9", None, "900"),
+        ("CANCEL_REJECTED", "UNRTH", "D", None, "1200", "900"),
+        ("CANCEL_REJECTED", "UNRTH", "B", None, None, "900"),
+        ("TRADE_BUSTED", "", "A", "10", "100", "900"),
+    ]
