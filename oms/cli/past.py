@@ -35,7 +35,10 @@ def at(
     data: Data = None, file: File = None,
     date: Annotated[
         str | None,
-        typer.Option(help="The trading date, such as 2026-12-22 (default: the last trading day)."),
+        typer.Option(
+            help="The trading date or a date without trading, such as 2026-12-22 (default: the last"
+            " trading day)."
+        ),
     ] = None,
 ) -> None:  # fmt: skip
     """Show the venue's state at a time of a trading day.

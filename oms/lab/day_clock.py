@@ -59,6 +59,11 @@ class DayClock:
         """For example "2024-05-01 (America/New_York)"."""
         return f"{self.reading(time_ns):%Y-%m-%d} ({self.name})"
 
+    def midnight_ns(self, date: int) -> int:
+        """The first instant at which the clock shows the date, which has the form yyyymmdd."""
+        midnight = datetime(date // 10_000, date // 100 % 100, date % 100, tzinfo=self._zone)
+        return _instant_ns(midnight) - self._shift_ns
+
     def end_of_date_ns(self, time_ns: int) -> int:
         """The last instant at which the clock shows the same date."""
         midnight = self.reading(time_ns).replace(hour=0, minute=0, second=0) + timedelta(days=1)

@@ -79,7 +79,7 @@ class Past:
         self._last.restore(self._moments[-1].state)
 
     def moment_ns(self, at: str, date: int = 0) -> int:
-        """A time of day on a trading date, or on the last one. Raises: SettingsError."""
+        """A time of day on a date, or on the last trading date. Raises: SettingsError."""
         directory, time_zone = self._last.directory(), self.description.time_zone
         midnight_ns, last_ns = directory.midnight_ns, self._last.last_timestamp_ns
         if date not in (0, directory.trading_date):
@@ -89,7 +89,7 @@ class Past:
         return moment_of(at, midnight_ns, (self.first_ns, last_ns), time_zone=time_zone)
 
     def _earlier_day(self, date: int) -> tuple[int, int]:
-        """The midnight of a trading day, and the time of its end. Raises: SettingsError."""
+        """The midnight of a date, and the end of its trading day or 0. Raises: SettingsError."""
         engine, tape = Engine(is_embedded=True), Tape(self.data)
         midnights = dict[int, int]()
         while tape.at < len(self.data):
@@ -101,10 +101,15 @@ class Past:
                     midnights[event.order_id] = event.price
                 elif event.order_id == date:
                     return midnights[date], event.timestamp_ns
+        if before := [one for one in midnights if one < date]:
+            clock = DayClock(midnights[before[-1]], self.description.time_zone)
+            midnight_ns = clock.midnight_ns(date)
+            if midnight_ns <= self._last.last_timestamp_ns:
+                return midnight_ns, 0
         raise InvalidArgument(
             what=f"the log has no trading day {date_text(date)}",
             why=there_are(map(date_text, midnights), date_text(date)),
-            do="choose another date",
+            do="choose a date from the first trading day to the log's last entry",
             read="docs/explaining-orders.md, Inspect a venue at an earlier time",
         )
 

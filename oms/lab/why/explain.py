@@ -24,6 +24,7 @@ from oms.lab.tape import Rows
 from oms.lab.why import auctions as why_auctions
 from oms.lab.why import links as why_links
 from oms.lab.why import prices as why_prices
+from oms.lab.why import versions as why_versions
 from oms.lab.why.log import MATCHES_MAX, Entries, Found, Log, Mask, OrderQuery, Replay, StreamedLog
 from oms.lab.why.timeline import Line, Timeline
 from oms.messages import trails, words
@@ -45,7 +46,7 @@ from oms.messages.reasons import CancelReason, RejectReason, RestatedReason
 from oms.messages.refusals import trip_text
 from oms.messages.sent_quantity import sent_quantity
 from oms.messages.trips import is_canceled_by_trip, trip_of
-from oms.messages.views import Directory
+from oms.messages.views import Directory, OrderView
 
 _REJECTED: Final = int(EventKind.ORDER_REJECTED)
 _BLANKS: Final = "\0 "
@@ -81,7 +82,10 @@ def explain(
     description = description or Description()
     why = Why(replay.engine, order, description.units, time_zone=description.time_zone)
     offset = (found.event_seq - replay.engine.event_seq - 1) * EVENT_BYTES
+    is_new = order.first_seq > 0  # Only a replace lacks the order's first event.
+    open_before = [] if is_new else replay.engine.session_orders(order.session_id)
     replay.advance()
+    why.note_replace(replay.engine.events(), offset, open_before)
     if refusal := _refusal(replay.engine, offset, description.units):
         why.became = f"rejected: {refusal}"
         why._sent_quantity = sent_quantity(replay.engine.events(), offset)  # noqa: SLF001
@@ -153,6 +157,7 @@ class Why:
         # The engine has the state immediately before the order's entry.
         self.became = ""
         self._remarks: list[str] = []
+        self._version = ""  # The heading has this text if a replace has entered the order.
         self._before, self._directory, self._order = engine.snapshot(), engine.directory(), order
         self._texts = AmountTexts.of(_quantity_scale(engine, order.instrument_id), units)
         self._clock = DayClock(self._directory.midnight_ns, time_zone)
@@ -179,7 +184,8 @@ class Why:
                 self._timeline.add_phase(order.created_ns, phase)
 
     def __str__(self) -> str:
-        return "\n".join((f"{self.order}: {self.became}", *self._timeline.texts(), *self._remarks))
+        heading = f"{self.order}{self._version}: {self.became}"
+        return "\n".join((heading, *self._timeline.texts(), *self._remarks))
 
     def __repr__(self) -> str:
         return str(self)
@@ -225,6 +231,21 @@ class Why:
 
     def _add_line(self, time_ns: int, what: str) -> None:
         self._timeline.add(time_ns, what)
+
+    def note_replace(self, events: bytes, offset: int, open_before: list[OrderView]) -> None:
+        """If the event at `offset` is a replace, state which version of the order is explained.
+
+        :meta private:
+        """
+        if events[offset] != REPLACED:
+            return
+        filled, previous = why_versions.previous_version(events, offset, open_before, self._texts)
+        earlier = f", with {self._quantity(filled)} filled earlier" if filled else ""
+        self._version = f" (open after a replace{earlier})"
+        self._remarks += (
+            f"This explains only the version since the replace. It replaced {previous}.",
+            f"`oms report order {self._order.order_id}` lists all versions and their fills.",
+        )
 
     def note_namesakes(self, earlier: list[Found]) -> None:
         """List the earlier orders that have the same ID.

@@ -133,6 +133,21 @@ def test_a_replace_on_a_later_day_ends_the_life(market):
     assert list(other_prices(told).values()) == ["would not fill"] * 4
 
 
+def test_a_replaced_order_names_its_previous_version(market):
+    client = market.client("U1")
+    first = client.enter("WEIN", "BUY", 100, "47.00")
+    first.outcome()
+    enter(market, "U2", "SELL", 30, "47.00")
+    second = client.replace(first, 100, "47.10")
+    second.outcome()
+    text = str(why(market, second)).splitlines()
+    assert text[0].startswith(
+        "BUY 70 WEIN at 47.10 (open after a replace, with 30 filled earlier): not filled"
+    )
+    assert text[-2].endswith(f"It replaced UserRefNum {first.urn}, which had 70 open at 47.00.")
+    assert f"`oms report order {second.order_id}`" in text[-1]
+
+
 @pytest.mark.parametrize("action", [("split", "WEIN", "2:1"), ("dividend", "WEIN", "0.35")])
 def test_an_adjusted_order_has_no_other_prices(market, action):
     order = enter(market, "U1", "BUY", 100, "47.00", terms=WEEK)
@@ -232,8 +247,12 @@ def test_at_shows_any_day_by_its_own_clock(market, tmp_path):
         assert trading.stderr == f"the state at {date} 09:31:00 Europe/Berlin\n"
         assert halted.stderr.endswith("\nhalted: WEIN\n")
     assert book_at("22:00", FRIDAY).stderr.endswith("\nclosed: WEIN\n")
-    with pytest.raises(InvalidArgument, match="no trading day 2026-03-28"):
-        book_at("09:31", "2026-03-28")
+    for date in "2026-03-28", "2026-03-29":
+        weekend = book_at("09:31", date)
+        assert weekend.stderr == f"the state at {date} 09:31:00 Europe/Berlin\nclosed: WEIN\n"
+    for date in "2025-03-28", "2026-04-01":
+        with pytest.raises(InvalidArgument, match=f"no trading day {date}"):
+            book_at("09:31", date)
 
 
 def test_a_table_has_the_venues_times_and_csv_has_utc(market, tmp_path):
