@@ -17,6 +17,7 @@ from oms.config import SettingsError
 from oms.errors import CommandRejected, VenueUnavailable
 from oms.local.venue import LocalVenue
 from oms.messages.directory_parts import Also, RowSelection
+from oms.messages.enums import HaltRank
 from oms.messages.rule_versions import RULES_LASTING_HALTS
 from oms.messages.views import Directory
 from oms.runtime.atomic_files import write_whole
@@ -75,7 +76,8 @@ def end_halt(venue: LocalVenue) -> None:
     with administrator(venue.folder.path) as session:
         now_ns = session.log_time_ns()
         directory = session.directory(RowSelection(also=Also.ALL_INSTRUMENTS), linearizable=True)
-        if timetable.keeps_phases or not halt_notes.are_lasting(directory):
+        is_halted = any(one.halt_rank != HaltRank.NAMED for one in halt_notes.halted(directory))
+        if is_halted and (timetable.keeps_phases or not halt_notes.are_lasting(directory)):
             raise CommandRejected(
                 what="the halt was not ended",
                 why="--end-halt needs a schedule with trading hours, and the newest rule version",
