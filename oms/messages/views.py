@@ -46,7 +46,7 @@ class InstrumentView(msgspec.Struct, frozen=True, array_like=True):
     has_auction_end: bool = False  # The present auction has an end time, or is ending.
     # The static and the dynamic band in basis points. Release 0.39.0 does not report them.
     band_bps: tuple[int, int] | None = None
-    isin: str = ""  # It is empty if the instrument has no ISIN.
+    isin: str = ""  # The text is empty if the instrument has no ISIN.
     halt_rank: int = 0  # HaltRank
     phase_without_kill: int = 0  # The phase that a kill switch shows as HALTED, or 0.
     phase_after_auction: int = 0  # The phase that an extension of the auction has delayed, or 0.

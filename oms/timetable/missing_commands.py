@@ -63,7 +63,8 @@ def missing(
     if date < wanted.trading_date:
         if is_open:
             return [ac.EndDay(*UNSIGNED)]
-        if venue_day.opened and not timetable.keeps_phases:  # They would trade from the start.
+        # An instrument that was opened at night would trade from the start of the day.
+        if venue_day.opened and not timetable.keeps_phases:
             return [scheduled(number, Phase.PRE_OPEN) for number in venue_day.opened]
         midnight = midnight_ns(date_of(wanted.trading_date), timetable.time_zone)
         return [ac.StartDay(*UNSIGNED, wanted.trading_date, midnight)]
@@ -111,7 +112,7 @@ def resuming(timetable: Timetable, now_ns: int, directory: Directory) -> list[ac
 
 
 def _missing_phases(due: Mapping[int, Change], venue_day: VenueDay) -> list[ac.SetPhase]:
-    """One command for all instruments, or one for each whose phase was not set since it was due."""
+    """Return a command for all, or one for each instrument not set since its change was due."""
     set_ns: defaultdict[int, int] = defaultdict(int)
     started_ns = 0
     for one in venue_day.given:

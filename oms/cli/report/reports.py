@@ -118,7 +118,7 @@ def _add(name: str, *lacks: str) -> None:
 
 
 for _name in REPORTS:
-    if _name != "order":  # It also has an argument.
+    if _name != "order":  # The report `order` also has an argument.
         _add(_name, *(("file",) if _name == "processes" else ()))
 
 
