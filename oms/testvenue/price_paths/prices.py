@@ -46,10 +46,10 @@ class PriceRules:
             raise rejected(PathCause.MARKET_CLOSED, "no trading day is open")
         if phase is Phase.CLOSED:
             raise rejected(PathCause.MARKET_CLOSED, in_phase)
-        if phase is not Phase.CONTINUOUS:
-            raise rejected(PathCause.HALTED if phase in _HALTS else PathCause.AUCTION, in_phase)
         if view.is_killed or self.directory.is_killed:
             raise rejected(PathCause.HALTED, f"a kill switch blocks orders in {self.symbol}")
+        if phase is not Phase.CONTINUOUS:
+            raise rejected(PathCause.HALTED if phase in _HALTS else PathCause.AUCTION, in_phase)
 
     def tick_at(self, price: int) -> int:
         return self._table.tick_at(max(price, 0)) if self._table else self.view.tick_size
