@@ -66,7 +66,7 @@ def test_an_order_session_inherits_cancel_on_disconnect(of_user, own, expected):
     assert found == {"CONFIGURED": expected, "ADDED": expected, "PLAIN": of_user}
 
 
-@pytest.mark.parametrize("phase", [None, "HALTED"])
+@pytest.mark.parametrize("phase", [None, "PRE_OPEN"])
 def test_a_new_instrument_names_what_it_lacks(phase):
     admin = ImportVenue(CONFIG).admin
     (note,) = admin.add_instrument("A", reference_price=25, phase=phase).notes

@@ -20,6 +20,7 @@ LISTS: list[type[IntEnum] | type[IntFlag]] = [
     enums.NameOption, enums.OrdStatus, enums.StatusFlag, enums.CredentialKind, reasons.NameReject,
     enums.LaterKind, enums.FixVersion, enums.DayLimit, reasons.LinkFault, enums.DaySetting,
     enums.Table, enums.LogoutOption, enums.HeartbeatReason, enums.Opening, enums.LogoutReason,
+    enums.HaltRank,
 ]  # fmt: skip
 
 
