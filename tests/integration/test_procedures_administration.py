@@ -104,6 +104,14 @@ def test_the_market_is_halted_and_reopened(venue):
             assert venue.terminal.run(words).returncode == 1
 
 
+def test_a_share_is_suspended_and_resumed_with_an_auction(venue):
+    venue.terminal.follow("Suspend a share")
+    assert re.search(
+        r"BIRCH .*OPENING_AUCTION", venue.terminal.run("oms admin show directory").stdout
+    )
+    assert venue.terminal.run("oms admin phase BIRCH CONTINUOUS").returncode == 0
+
+
 def test_a_position_limit_counts_shares_and_its_rejection_is_found(venue):
     """The account holds 1,000 shares, so the limit of 5,000 permits exactly 4,000 more."""
     assert venue.terminal.run("oms admin cancel --account GST").returncode == 0

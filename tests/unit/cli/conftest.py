@@ -1,5 +1,6 @@
 """A venue for what is typed: its nodes share one real engine."""
 
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -10,7 +11,7 @@ from tests.unit.admin.test_session import FakeVenue, session
 
 
 @pytest.fixture
-def venue(monkeypatch: pytest.MonkeyPatch) -> FakeVenue:
+def venue(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> FakeVenue:
     """Whatever is typed goes to its engine."""
     made = FakeVenue()
     folder = SimpleNamespace(
@@ -19,6 +20,7 @@ def venue(monkeypatch: pytest.MonkeyPatch) -> FakeVenue:
     opened = SimpleNamespace(
         nodes=[], keys=None, folder=folder, requests=lambda: None, close=lambda: None
     )
+    opened.timetable = tmp_path / "timetable.toml"
     monkeypatch.setattr(venue_host, "check_majority", lambda _venue: None)
     monkeypatch.setattr(venue_host, "AdminSession", lambda _requests: session(made))
     monkeypatch.setattr(venue_host, "NEW_NAMES_S", 0)
