@@ -158,7 +158,7 @@ def _fields(item: msgspec.Struct) -> list[str]:
     return [
         f"{name} = {json.dumps(value)}"
         for name, value in msgspec.structs.asdict(item).items()
-        if value is not None and not isinstance(value, dict)
+        if value not in (None, "") and not isinstance(value, dict)
     ]
 
 
