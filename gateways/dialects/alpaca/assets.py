@@ -19,7 +19,7 @@ from oms.gateways.dialects.alpaca.market_times import read_date
 from oms.gateways.dialects.alpaca.words import asset_id, symbol_of_asset
 from oms.gateways.dialects.table import DialectRequest, Operation
 from oms.messages.directory_parts import Also, RowSelection
-from oms.messages.enums import Restriction
+from oms.messages.enums import HaltRank, Restriction
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory, InstrumentView
 
@@ -79,7 +79,7 @@ def _describe(request: DialectRequest, view: InstrumentView) -> JsonObject:
     symbol = venue.names.label(view.instrument_id).symbol
     lot_size = write_decimal(view.lot_size, view.quantity_scale)
     tick = tick_at(view, venue.names, view.last_price or view.reference_price)
-    is_tradable = not view.is_killed and not view.is_delisted
+    is_tradable = not (view.is_killed or view.is_delisted or view.halt_rank == HaltRank.NAMED)
     is_shortable = is_tradable and not view.restriction & _NO_SHORT_SALES
     return {
         "id": asset_id(symbol),

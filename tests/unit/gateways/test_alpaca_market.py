@@ -284,6 +284,8 @@ def test_assets_are_filtered_found_by_id_and_show_their_restrictions() -> None:
         ]
         market.administer(ac.SetKill, KillScope.INSTRUMENT, 1, 1)
         assert not (await get(served, "/assets/OAK"))["tradable"]
+        market.administer(ac.SetPhase, 2, Phase.HALTED)
+        assert not (await get(served, "/assets/ELM"))["tradable"]
 
     play(scenario)
 
