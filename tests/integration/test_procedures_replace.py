@@ -47,6 +47,7 @@ def test_a_node_whose_journal_is_damaged_is_replaced(venue):
     """It refuses to start, the others go on."""
     with venue.unchanged():
         venue.strike("n2")
+        venue.wait_accepting(without="n2")
         segment = segment_path(venue.data / "n2" / "journal", 1)
         flip(segment, len(segment.read_bytes().rstrip(b"\0")) - 40)
         venue.terminal.follow("A journal is damaged")
@@ -59,6 +60,7 @@ def test_a_folder_that_is_gone_hides_nobody_else(venue):
     """Its disk is gone while the venue runs: the others are seen, stopped, and started again."""
     with venue.unchanged():
         venue.strike("n3")
+        venue.wait_accepting(without="n3")  # n3 may have been the leader
         shutil.rmtree(venue.data / "n3")
         looked = venue.terminal.run("oms status")
         assert looked.returncode == 0
