@@ -9,19 +9,19 @@ from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.questions import Questions
 from oms.gateways.api.reader import EventReader
 from oms.messages.commands import NewOrder, ReplaceOrder
-from oms.messages.enums import Phase, TimeInForce
+from oms.messages.enums import TimeInForce
 from oms.messages.link import GetAccount
 from oms.messages.order import OrderState
 from oms.messages.views import AccountView, InstrumentView
 
 _NO_CLOSE: Final = (
-    "cannot be for the close, because this paper venue is always open and has no closing auction;"
-    " send a day order instead, or install a schedule with `oms admin timetable set`"
+    "cannot be for the close, because this paper venue's schedule has no closing auction; send a"
+    " day order instead, or install another schedule with `oms admin timetable set`"
 )
 
 
 class OrderChecks:
-    """The hooks of a test venue replace `never_closes`."""
+    """The hooks of a paper venue replace `never_closes`."""
 
     def __init__(
         self, questions: Questions, reader: EventReader, names: Callable[[], Names]
@@ -29,7 +29,7 @@ class OrderChecks:
         self._questions = questions
         self._reader = reader
         self._names = names
-        self.never_closes: Callable[[], bool] = lambda: False
+        self.never_closes: Callable[[int], bool] = lambda _instrument_id: False
 
     async def problem(
         self,
@@ -58,10 +58,8 @@ class OrderChecks:
     def _misses_close(
         self, request: NewOrder | ReplaceOrder, view: InstrumentView, changed: OrderState | None
     ) -> bool:
-        """An administrator can start a closing auction that the schedule does not have."""
         if request.time_in_force != TimeInForce.AT_THE_CLOSE:
             return False
         if changed is not None and changed.time_in_force == request.time_in_force:
             return False
-        phase = self._reader.phases.get(view.instrument_id, view.phase)
-        return phase != Phase.CLOSING_AUCTION and self.never_closes()
+        return self.never_closes(view.instrument_id)

@@ -8,7 +8,6 @@ user counts as connected while a `Trade` or `Watch` call is open.
 import asyncio
 import contextlib
 from collections.abc import Callable, Iterator
-from functools import partial
 from typing import Final
 
 from grpc import StatusCode
@@ -21,13 +20,13 @@ from oms.gateways.hooks import StreamOutlet
 from oms.gateways.testvenue.api_faults import INJECTED, with_faults
 from oms.gateways.testvenue.faults import FaultInjector, SessionOf
 from oms.gateways.testvenue.hooks import FaultHooks
+from oms.gateways.testvenue.missing_close import MissingClose
 from oms.gateways.testvenue.symbol_advice import add_symbol_advice
 from oms.messages.commands import OrderCommand
 from oms.testvenue.faults.kinds import FAULTS, REASONS, FaultRequest, waits_for
 from oms.testvenue.faults.queue import FaultConnection
 from oms.testvenue.faults.refusals import refused
 from oms.testvenue.faults.responses import Passed
-from oms.timetable import paper_days
 
 _CLOSED: Final = "injected fault; the connection was closed"
 
@@ -39,7 +38,8 @@ class GrpcFaultHooks(FaultHooks):
 
     def use_api(self, service: ApiService) -> None:
         add_symbol_advice(service.venue)
-        service.venue.checks.never_closes = partial(paper_days.never_closes, self._data)
+        if self._is_paper:
+            service.venue.checks.never_closes = self._close.never_closes
 
     def wrap_route(self, route: Route) -> Route:
         return with_faults(route, self._injector)
@@ -55,14 +55,22 @@ class GrpcFaultHooks(FaultHooks):
             await asyncio.sleep(request.ms / 1_000)
 
     def grpc_stream(self, session_id: int, context: ServicerContext) -> StreamOutlet:
-        return DisturbedOutlet(self._injector, session_id, context)
+        close = self._close if self._is_paper else None
+        return DisturbedOutlet(self._injector, session_id, context, close)
 
 
 class DisturbedOutlet(StreamOutlet, FaultConnection):
     """The messages of one streaming call, which faults can delay or cut off."""
 
-    def __init__(self, injector: FaultInjector, session_id: int, context: ServicerContext) -> None:
+    def __init__(
+        self,
+        injector: FaultInjector,
+        session_id: int,
+        context: ServicerContext,
+        close: MissingClose | None,
+    ) -> None:
         super().__init__(context)
+        self._close = close
         self._injector = injector
         self._session_id = session_id
         self._end_call: Callable[[], None] | None = None  # It is set while the call is open.
@@ -91,6 +99,8 @@ class DisturbedOutlet(StreamOutlet, FaultConnection):
 
         Raises: Refusal, after calling `withdraw`, if the log has no code for the fault's reason.
         """
+        if self._close is not None:
+            command = self._close.marked(command)
         request = self._injector.take_for_command(self._session_id, command)
         if request is None or request.fault == "unknown":
             return command, request is not None

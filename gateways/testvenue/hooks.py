@@ -4,9 +4,12 @@ import asyncio
 from collections.abc import Collection
 from pathlib import Path
 
+from oms.datadir import paper_mark
 from oms.gateways.hooks import Hooks
 from oms.gateways.testvenue.faults import FaultInjector, LogOut, Outlet, SessionOf
+from oms.gateways.testvenue.missing_close import MissingClose
 from oms.link.commands import VenueLink
+from oms.messages.commands import OrderCommand
 from oms.messages.views import Directory
 from oms.runtime.process_log import Log
 from oms.testvenue.faults.kinds import REASONS, FaultRequest
@@ -22,16 +25,27 @@ class FaultHooks(Hooks):
         self._data = data
         self._injector = FaultInjector(protocol, log, data / "run", name)
         self._injector.reasons = self.reasons
-        self.edit_commands = self._injector.submit
+        self._close = MissingClose(data)
+        self._is_paper = paper_mark.read(data) is not None
+        self.edit_commands = self._edit_on_paper if self._is_paper else self._injector.submit
+
+    def _edit_on_paper(self, session_id: int, commands: list[OrderCommand]) -> None:
+        commands[:] = map(self._close.marked, commands)
+        self._injector.submit(session_id, commands)
 
     def use_link(self, link: VenueLink) -> None:
-        link.watch_events(self._injector.read_events)
+        link.watch_events(self._watch_on_paper if self._is_paper else self._injector.read_events)
+
+    def _watch_on_paper(self, data: bytes) -> None:
+        self._close.read_events(data)
+        self._injector.read_events(data)
 
     async def open(self) -> None:
         await self._injector.open()
 
     def use_directory(self, directory: Directory) -> None:
         self._injector.use_directory(directory)
+        self._close.use_directory(directory)
 
     def wrap_transport(
         self, transport: asyncio.Transport, session_of: SessionOf, log_out: LogOut

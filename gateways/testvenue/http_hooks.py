@@ -41,8 +41,9 @@ class HttpFaultHooks(FaultHooks):
         self._requests = RequestFaults(self._injector, service.shared)
         add_symbol_advice(service.venue)
         paper = service.venue.paper = paper_mark.read(self._data)
-        is_scheduled = partial(paper_days.never_closes, self._data)
-        service.venue.checks.never_closes = is_scheduled
+        if self._is_paper:
+            service.venue.checks.never_closes = self._close.never_closes
+        is_scheduled = partial(paper_days.is_followed, self._data)
         self._hold = MidnightHold(service.venue, paper.symbols, is_scheduled) if paper else None
         if (self._data / NO_SAFEGUARDS_FILE).exists():  # No other venue can belong to a drill.
             service.venue.drill = MarkReader(self._data).read

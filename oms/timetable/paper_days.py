@@ -5,15 +5,15 @@ several commands. `oms up`, the simulated traders and the HTTP gateway wait for 
 that no order is entered in a day that is already over.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Final
 
 from oms.admin.trading_day import NS, trading_day
 from oms.config import SettingsError
-from oms.datadir import paper_mark
 from oms.datadir.paper_mark import TIME_ZONE
 from oms.datadir.processes import TIMETABLE
+from oms.messages.enums import Phase
 from oms.runtime.atomic_files import write_whole
 from oms.timetable.timetable_file import followed, parse_timetable
 
@@ -45,9 +45,19 @@ def is_followed(data: Path) -> bool:
         return False
 
 
-def never_closes(data: Path) -> bool:
-    """Whether this is a paper venue that follows this schedule."""
-    return paper_mark.read(data) is not None and is_followed(data)
+def never_closes(data: Path, symbols: Iterable[str]) -> bool:
+    """Whether a schedule is in force that has no closing auction for any of these symbols."""
+    try:
+        schedule = followed(_path(data), TIME_ZONE)
+    except SettingsError:
+        return False
+    if schedule is None:
+        return False
+    group_of = {one: group for group in schedule.groups.values() for one in group.symbols}
+    plans = (group_of.get(symbol, schedule) for symbol in symbols)
+    return not any(
+        phase is Phase.CLOSING_AUCTION for one in plans for _, phase in (*one.day, *one.half_day)
+    )
 
 
 def due_date(now_ns: int) -> int:

@@ -1,15 +1,22 @@
 """A stock bot finds history, prices and liquidity as soon as `oms up --symbols` has returned."""
 
 import json
+import re
 import signal
 import time
+from contextlib import closing
 from datetime import UTC, datetime, timedelta
 from urllib.request import Request, urlopen
 
+import grpc
 import pytest
 
 from oms.cli.run_bot import own_key
+from oms.client import Client
+from oms.grpc import quorate_pb2 as pb
+from oms.grpc.quorate_pb2_grpc import QuorateStub
 from oms.local.venue import LocalVenue
+from tests.support.fix_client import FixClient
 from tests.support.oms_command import oms_here
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
@@ -19,6 +26,34 @@ pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
 def data(tmp_path):
     yield tmp_path / "venue"
     oms_here("down", "--data", str(tmp_path / "venue"), environment={})
+
+
+def accepts_orders_for_the_close(venue, name):
+    """Return whether OUCH, FIX and gRPC's `Trade` each accept a bid for the close."""
+    password = re.search(r"GUEST +(\S+)", (venue.folder.path / "first-logins.txt").read_text())[1]
+    with Client.connect(venue.gateway_addresses, "GUEST", password) as client:
+        order = client.enter("BRK.B", "BUY", "1", "97", tif="AT_THE_CLOSE")
+        order.outcome(timeout=60)
+        accepted = [order.status != "REJECTED"]
+    with closing(FixClient(venue.addresses_of("fix")[0], "GUEST", password)) as fix:
+        fix.log_on((b"141", b"Y"))
+        fix.send(
+            b"D", (b"11", name.encode()), (b"55", b"BRK.B"), (b"54", b"1"), (b"38", b"1"),
+            (b"40", b"2"), (b"44", b"97"), (b"59", b"7"), (b"60", b"20261221-04:08:03"),
+        )  # fmt: skip
+        accepted.append(fix.next_without_gap_fills()[b"39"] != b"8")
+    with grpc.insecure_channel("{}:{}".format(*venue.addresses_of("grpc")[0])) as channel:
+        stub = QuorateStub(channel)
+        token = stub.CreateToken(pb.TokenRequest(user="GUEST", password=password)).token
+        entry = pb.OrderEntry(
+            client_order_id=f"{name}-grpc", symbol="BRK.B", side="BUY", order_qty="1", price="97",
+            time_in_force="AT_THE_CLOSE",
+        )  # fmt: skip
+        requests = [pb.TradeRequest(login=pb.TradeLogin()), pb.TradeRequest(enter=entry)]
+        messages = stub.Trade(iter(requests), metadata=[("authorization", f"Bearer {token}")])
+        first = next(event for message in messages for event in message.events)
+        messages.cancel()
+    return [*accepted, first.event != "REJECTED"]
 
 
 def test_a_bot_can_invest_its_account_at_once(data):
@@ -48,6 +83,9 @@ def test_a_bot_can_invest_its_account_at_once(data):
     assert held == {"AAPL": 900.5, "BRK.B": -300}
 
     venue = LocalVenue.open(data)
+    assert accepts_orders_for_the_close(venue, "never") == [False] * 3
+    oms_here("admin", "phase", "BRK.B", "CLOSING_AUCTION", "--data", str(data), environment={})
+    assert accepts_orders_for_the_close(venue, "now") == [True] * 3
     for words in ("phase AAPL HALTED", "split AAPL 4:1", "phase AAPL CONTINUOUS"):
         done = oms_here("admin", *words.split(), "--data", str(data), environment={})
         assert not done.stderr

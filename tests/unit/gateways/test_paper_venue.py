@@ -88,11 +88,9 @@ def as_paper_venue(bot):
 def test_an_order_for_the_close_is_rejected_unless_a_closing_auction_can_come(tmp_path):
     async def scenario(served):
         bot = AlpacaTrader(served)
-        venue = bot.market.request.call.venue
+        hooks.use_directory(served.venue.engine.directory())
         earlier = await bot.enter(limit_price=90, time_in_force="cls")
         paper_days.install(tmp_path)
-        assert not venue.checks.never_closes()
-        paper_mark.write(tmp_path, PaperMark(0, ["OAK"], ACCOUNT_ID))
         for price in (None, 99):
             error = await bot.enter(limit_price=price, time_in_force="cls", expect=422)
             assert "no closing auction" in error["message"]
@@ -102,14 +100,19 @@ def test_an_order_for_the_close_is_rejected_unless_a_closing_auction_can_come(tm
         await bot.call("PATCH", f"/orders/{earlier['id']}", qty=5)
         await bot.enter(time_in_force="opg")
         bot.market.set_phase("OAK", Phase.CLOSING_AUCTION)
+        hooks._watch_on_paper(served.venue.events)
         await bot.enter(limit_price=90, time_in_force="cls")
         await bot.enter(symbol="ELM", time_in_force="cls", expect=422)
         schedule = tmp_path / "timetable.toml"
-        closing = '"16:00" = "CLOSING_AUCTION"\n"24:00"'
-        schedule.write_text(schedule.read_text().replace('"24:00"', closing))
+        schedule.write_text(schedule.read_text().replace('"24:00"', '"23:00"'))
+        await bot.enter(symbol="ELM", time_in_force="cls", expect=422)
+        closing = '"16:00" = "CLOSING_AUCTION"\n"23:00"'
+        schedule.write_text(schedule.read_text().replace('"23:00"', closing))
         await bot.enter(symbol="ELM", time_in_force="cls")
 
-    play(scenario, hooks=hooks_in(tmp_path))
+    paper_mark.write(tmp_path, PaperMark(0, ["OAK"], ACCOUNT_ID))
+    hooks = hooks_in(tmp_path)
+    play(scenario, hooks=hooks)
 
 
 def test_an_identical_request_is_a_repeat_on_the_next_day_only_for_ten_minutes():
