@@ -8,10 +8,9 @@ from typing import Final, TypeVar
 import msgspec
 
 from oms.gateways.api import contract as c
-from oms.gateways.api import link_members, links
+from oms.gateways.api import final_lookup, link_members, links
 from oms.gateways.api.calls import Answer, Call, NoParameters, Route, WithDeadline, read_deadline
 from oms.gateways.api.fields import ClientOrderId
-from oms.gateways.api.final_lookup import find_or_rule_out
 from oms.gateways.api.idempotency import KEY_PARAMETER, default_id
 from oms.gateways.api.order_life import order_life
 from oms.gateways.api.order_lists import (
@@ -72,13 +71,16 @@ async def _look(call: Call) -> Answer:
 async def _look_by_name(call: Call) -> Answer:
     """Get an order by its client order ID.
 
-    Status 404 proves that a request had no effect only if the response has `is_final` set to true.
+    The ID can be that of the order's entry or of an accepted modification. The ID of a rejected
+    request returns its rejection, or status 404 with its `reason`. Status 404 proves that a request
+    had no effect only if the response has `is_final` set to true.
     """
     wanted = call.expect(NamedOrderWanted)
+    venue, name = call.venue, wanted.client_order_id
     if wanted.deadline is None:
-        return await _look(call)
-    name, deadline_ns = wanted.client_order_id, read_deadline(wanted.deadline)
-    return Answer(await find_or_rule_out(call.venue, call.asker, name, deadline_ns))
+        return Answer(await final_lookup.find(venue, call.asker, name))
+    deadline_ns = read_deadline(wanted.deadline)
+    return Answer(await final_lookup.find_or_rule_out(venue, call.asker, name, deadline_ns))
 
 
 async def _life(call: Call) -> Answer:

@@ -17,6 +17,7 @@ from oms.bounds import EVENT_BYTES, LINK_ORDERS_MAX
 from oms.gateways.api.cutoffs import NO_CUTOFF, Cutoff
 from oms.gateways.api.missed_entry import MissedEntry
 from oms.gateways.api.order_table import FormerIds, OrdersById, OrdersByRef
+from oms.gateways.api.rejected_requests import RejectedRequests
 from oms.gateways.api.renumbering import Renumbering
 from oms.gateways.api.storage.keyed_log import KeyedLog
 from oms.gateways.api.storage.record_log import RecordLog
@@ -79,6 +80,7 @@ class OrderStates(Orders):
         self.by_ref: OrdersByRef = OrdersByRef()
         self.fills = RecordLog(Fill, FILLS_MAX)
         self.rejections = RecordLog(Rejection, REJECTIONS_MAX)
+        self.rejected_requests = RejectedRequests()
         self.renumbering = Renumbering()
         self.unseen = NO_CUTOFF  # The nodes no longer had the events up to this point.
         self._former_ids: FormerIds | None = None
@@ -113,9 +115,8 @@ class OrderStates(Orders):
             self._add_fill(event, order)
         elif event.kind == BUSTED:
             self._mark_busted(event)
-        elif event.kind == _REJECTED:
-            start = offset - lead_of(data, offset) * EVENT_BYTES
-            self.rejections.append(Rejection(order, bytes(data[start : offset + EVENT_BYTES])))
+        elif event.kind in REFUSALS:
+            self._add_rejection(event, order, data, offset)
         if has_ended:
             self._note_closed(order)
         elif (not of_open or order.terms is not NO_TERMS) and event.kind not in REFUSALS:
@@ -125,6 +126,12 @@ class OrderStates(Orders):
         if is_renamed:
             self._note_request(order)
         return happened
+
+    def _add_rejection(self, event: Event, order: OrderState, data: bytes, offset: int) -> None:
+        self.rejected_requests.add(event, event.instrument_id or order.instrument_id, data, offset)
+        if event.kind == _REJECTED:
+            start = offset - lead_of(data, offset) * EVENT_BYTES
+            self.rejections.append(Rejection(order, bytes(data[start : offset + EVENT_BYTES])))
 
     def _add_fill(self, event: Event, order: OrderState) -> None:
         """Only the entry or a replace of an OUCH order has its client order ID."""
@@ -199,6 +206,7 @@ class OrderStates(Orders):
             del self.incomplete[order_id]
         self.fills.expire(self.count_fills_before(before_seq))
         self.rejections.expire(self.count_rejections_before(before_seq))
+        self.rejected_requests.forget(before_seq)
 
     def orders_cutoff(self) -> Cutoff:
         """Return the point by which every missing order had ended."""

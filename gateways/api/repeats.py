@@ -50,6 +50,14 @@ class Repeats:
         """Whether the log or this class still finds every ID that was accepted since that time."""
         return time_ns >= min(self._day_began_ns, self._oldest_ns)
 
+    def knows_ids_after(self, event_seq: int, time_ns: int) -> bool:
+        """Like `knows_ids_since`, for an event with this number and time."""
+        is_known = self._is_of_today(event_seq) or self.knows_ids_since(time_ns)
+        return is_known and time_ns > self._reset_ns()
+
+    def _is_of_today(self, event_seq: int) -> bool:
+        return event_seq >= self._day_seq() > 0
+
     def entered(
         self, states: OrderStates, session_ids: Iterable[int], name: str, request: NewOrder,
         link_bits: int = 0,
@@ -79,12 +87,15 @@ class Repeats:
         self, states: OrderStates, order: OrderState, change: OrderChange, view: InstrumentView,
         *, is_today: bool = False,
     ) -> bool:  # fmt: skip
-        """Whether the order was changed so a moment ago or, with `is_today`, on this day."""
+        """Whether the order was changed so today or a moment ago. `is_today` is true if the log
+        still has the change's ID.
+        """
         if change.client_order_id is None:
             return False
         then = states.request_of((order.session_id,), change.client_order_id)
-        if then is None or then.order_id != order.order_id:
-            return False
+        if then is None or then.order_id != order.order_id or then.event_seq == then.first_seq:
+            return False  # In the last case, the ID is that of the order's entry.
+        is_today = is_today or self._is_of_today(then.event_seq)
         is_recent = is_today or then.updated_ns >= self._oldest_ns
         return is_recent and translate.is_as_wanted(change, then, view)
 
@@ -93,6 +104,6 @@ class Repeats:
     ) -> OrderState | None:
         """The order after a request with that id; None if that was today: the log knows those."""
         then = states.request_of(session_ids, name)
-        if then is None or then.event_seq >= self._day_seq() > 0:
+        if then is None or self._is_of_today(then.event_seq):
             return None
         return then if then.updated_ns > self._reset_ns() else None  # A reset frees every ID.

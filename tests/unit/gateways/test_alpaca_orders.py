@@ -247,3 +247,18 @@ def test_the_lookup_of_a_replaced_order_scans_no_table(name, tmp_path):
     assert any(step.startswith("SEARCH") for step in steps)
     # A scan of the view itself reads only the rows that the searches have found.
     assert {step for step in steps if step.startswith("SCAN")} <= {"SCAN order_events"}
+
+
+def test_a_rejected_replace_creates_no_order_and_leaves_the_original_open():
+    async def scenario(served):
+        bot = AlpacaTrader(served)
+        first = await bot.enter(limit_price=90, time_in_force="gtc", extended_hours=True)
+        path = f"/orders/{first['id']}"
+        for _ in range(2):
+            await bot.error("PATCH", path, qty=900_000_000, client_order_id="large")
+            await bot.error("GET", "/orders:by_client_order_id", 404, client_order_id="large")
+        assert values(await bot.get(path), "status qty") == ("new", "10")
+        replaced = await bot.call("PATCH", path, limit_price=91)
+        assert values(replaced, "qty time_in_force extended_hours") == ("10", "gtc", True)
+
+    play(scenario)

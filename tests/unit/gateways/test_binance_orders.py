@@ -284,7 +284,10 @@ def test_an_amended_order_keeps_its_place_in_the_queue():
         first, second = await limit(served, newClientOrderId="a"), await limit(served)
         target = {"symbol": "OAK", "orderId": first["orderId"]}
         for quantity, code in ((11, -2038), (10, -2038), (0, -1013), ("0.5", -1013)):
-            assert (await error(served, "PUT", path, **target, newQty=quantity))["code"] == code
+            terms = target | {"newQty": quantity, "newClientOrderId": "no"}
+            assert (await error(served, "PUT", path, **terms))["code"] == code
+        unknown = await error(served, "GET", "order", symbol="OAK", origClientOrderId="no")
+        assert unknown["code"] == -2013
         names = ["a"]
         for quantity, naming in ((9, "a"), (8, None), (7, "b"), (6, "a")):
             terms = {"newQty": quantity} | ({"newClientOrderId": naming} if naming else {})

@@ -103,6 +103,10 @@ def test_a_change_that_changes_nothing_keeps_the_orders_place(change: dict[str, 
     [
         ({"post_only": "SLIDE"}, {"price": "98"}),
         ({"min_qty": "1"}, {"order_qty": "9"}),
+        ({"is_hidden": True, "post_only": "CANCEL", "note": "kept"}, {"price": "98"}),
+        ({"display_qty": "5", "time_in_force": "GTC"}, {"order_qty": "20"}),
+        ({"time_in_force": "GTD", "expire_at": "2030-01-02T03:04:05Z"}, {"price": "98"}),
+        ({"take_profit": "101"}, {"price": "98"}),
         ({"display_qty": "5"}, {"display_qty": "4"}),
         ({"ord_type": "STOP", "price": None, "stop_price": "110"}, {"stop_price": "111"}),
         ({"ord_type": "PEG_PRIMARY", "price": "99", "peg_offset": "0"}, {"price": "98"}),
@@ -121,6 +125,7 @@ def test_a_change_of_one_thing_is_made(terms: dict[str, object], change: dict[st
         of_its_entry = {"leaves_qty", "min_qty", "expire_at"}  # it enters anew, or lives on
         assert different - of_its_entry == {*change, "updated_at", "seq"}
         assert {name: said.body[name] for name in change} == change
+        assert "time_in_force" in change or said.body["expire_at"] == made["expire_at"]
 
     play(scenario)
 

@@ -1,12 +1,15 @@
-"""The list of rejections has exactly the rejected orders that the stream has sent."""
+"""The list of rejections equals the stream, and an ID returns its own request's outcome."""
 
 import asyncio
 
 import pytest
 
 from oms.gateways.api import order_states
+from oms.gateways.api.repeats import REPEATED_WITHIN_S
+from oms.messages.commands import Named, ReplaceOrder
 from tests.unit.gateways.served_api import order, play
 from tests.unit.gateways.test_http_stream import subscribe, until
+from tests.unit.gateways.test_request_deadlines import NAMED, S, in_seconds
 
 PATH = "/v1/rejections?account=A1"
 TOO_MANY = "900000000"
@@ -84,5 +87,133 @@ def test_a_list_that_lacks_orders_says_so(monkeypatch):
         assert await listed(api) == (["d", "e", "f"], True)
         since = (await api.call("GET", PATH)).body["rejections"][1]["order"]["created_at"]
         assert await listed(api, f"&since={since}") == (["e", "f"], None)
+
+    play(scenario)
+
+
+@pytest.mark.parametrize("is_change", [False, True])
+def test_the_id_of_a_rejected_request_returns_its_cause_and_never_an_order(is_change):
+    async def scenario(api):
+        async def check_cause():
+            proof = await api.call("GET", f"{NAMED}b&deadline={deadline}")
+            plain = await api.call("GET", NAMED + "b")
+            assert (proof.status, proof.body["is_final"], plain.status) == (404, True, 404)
+            for found in (proof.body, plain.body):
+                assert first.body["detail"] in found["detail"]
+                for name in ("reason", "needed", "limit"):
+                    assert found[name] == first.body[name]
+
+        await api.log_in()
+        entered = (await api.call("POST", "/v1/orders", order("a", time_in_force="GTC"))).body
+        by_id, deadline = f"/v1/orders/{entered['order_id']}", in_seconds(api, 5)
+        request = ("POST", f"/v1/orders?deadline={deadline}", order("b", order_qty=TOO_MANY))
+        if is_change:
+            change = {"client_order_id": "b", "order_qty": TOO_MANY}
+            request = ("PATCH", f"{by_id}?deadline={deadline}", change)
+        first = await api.call(*request)
+        assert (first.status, first.body["code"]) == (422, "QUANTITY_ABOVE_MAX")
+        for again in (request, ("GET", NAMED + "b"), ("DELETE", NAMED + "b")):
+            response = await api.call(*again)
+            assert (response.status, response.body["code"]) == (422, "QUANTITY_ABOVE_MAX")
+        early = await api.call("GET", f"{NAMED}b&deadline={deadline}")
+        assert (early.status, early.body["is_final"]) == (404, False)
+        api.pass_time(6 * S)
+        assert (await api.call(*request)).body["code"] == "TOO_LATE"
+        await check_cause()
+        await api.restart()
+        await check_cause()
+        api.new_day()
+        await check_cause()
+        await api.restart()
+        await check_cause()
+        found = (await api.call("GET", by_id)).body
+        assert (found["ord_status"], found["order_qty"]) == ("NEW", "10")
+        await api.log_in("U2", "P2")
+        assert "reason" not in (await api.call("GET", NAMED + "b")).body
+
+    play(scenario)
+
+
+def test_a_rejection_is_not_reported_for_a_later_request_with_its_id():
+    async def scenario(api):
+        await api.log_in()
+        await reject(api, "a", "b")
+        api.pass_time(6 * S)
+        assert (await api.call("POST", "/v1/orders", order("a"))).status == 201
+        assert (await api.call("GET", NAMED + "a")).status == 200
+        api.pass_time(REPEATED_WITHIN_S * S)
+        await api.log_in()
+        lost = (await api.call("GET", f"{NAMED}b&deadline={in_seconds(api, -1)}")).body
+        assert (lost["is_final"], lost.get("reason")) == (True, None)
+        api.new_day()
+        expired = await api.call("GET", NAMED + "a")
+        assert (expired.status, expired.body.get("reason")) == (404, None)
+
+    play(scenario)
+
+
+@pytest.mark.parametrize("is_committed", [False, True])
+def test_a_change_is_rejected_across_a_failover(is_committed):
+    async def scenario(api):
+        await api.log_in()
+        await api.call("POST", "/v1/orders", order("a"))
+        venue, step = api.venue, api.venue.step
+
+        def fail_over():
+            venue.run()
+            named = (one for one in venue.pushed if isinstance(one, Named))
+            if any(isinstance(one.request, ReplaceOrder) for one in named):
+                venue.step = step
+                if is_committed:
+                    step(lost=True)
+                venue.elect("n2")
+            step()
+
+        venue.step = fail_over
+        change = "PATCH", NAMED + "a", {"client_order_id": "b", "order_qty": TOO_MANY}
+        for request in (change, change, ("GET", NAMED + "b")):
+            assert (await api.call(*request)).body["code"] == "QUANTITY_ABOVE_MAX"
+        assert venue.leader == "n2"
+
+    play(scenario)
+
+
+@pytest.mark.parametrize("post_only", [None, "CANCEL", "SLIDE"])
+def test_a_change_with_a_used_id_is_not_taken_for_a_repeat(post_only):
+    async def scenario(api):
+        async def change(name, price):
+            return await api.call("PATCH", NAMED + "a", {"client_order_id": name, "price": price})
+
+        await api.log_in()
+        await api.call("POST", "/v1/orders", order("a", post_only=post_only))
+        assert (await change("b", "98")).status == 200
+        for name, price in (("a", "99"), ("a", "99.5"), ("b", "97")):
+            used = await change(name, price)
+            assert (used.status, used.body["code"]) == (409, "CLIENT_ORDER_ID_USED")
+        assert (await change("b", "98")).headers["idempotent-replayed"] == "true"
+
+    play(scenario)
+
+
+def test_a_superseded_change_stays_accepted_and_is_not_applied_again():
+    async def scenario(api):
+        async def check_accepted():
+            for response in (await api.call(*first), await api.call("GET", NAMED + "b")):
+                assert (response.status, response.body["time_in_force"]) == (200, "GTC")
+
+        await api.log_in()
+        terms = {"time_in_force": "GTD", "expire_at": in_seconds(api, 9_000)}
+        entered = (await api.call("POST", "/v1/orders", order("a", **terms))).body
+        by_id = f"/v1/orders/{entered['order_id']}"
+        first = "PATCH", by_id, {"client_order_id": "b", "expire_at": in_seconds(api, 8_000)}
+        assert (await api.call(*first)).status == 200
+        await api.call("PATCH", by_id, {"client_order_id": "c", "time_in_force": "GTC"})
+        await check_accepted()
+        api.pass_time((REPEATED_WITHIN_S + 1) * S)
+        await api.restart()
+        await api.log_in()
+        await check_accepted()
+        canceled = (await api.call("DELETE", NAMED + "a")).body
+        assert (canceled["client_order_id"], canceled["ord_status"]) == ("c", "CANCELED")
 
     play(scenario)
