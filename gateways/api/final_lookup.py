@@ -34,14 +34,21 @@ async def find(venue: Venue, asker: Asker, name: str) -> c.Order:
 
 async def find_or_rule_out(venue: Venue, asker: Asker, name: str, deadline_ns: int) -> c.Order:
     """Like `find`, for a request with this deadline. Raises: Refusal, with `is_final` if absent."""
+    try:
+        return await _find_or_rule_out(venue, asker, name, deadline_ns)
+    except Refusal as refusal:
+        if refusal.code != "OUTCOME_UNKNOWN":
+            raise
+        text = "the log did not answer the query in time"  # `certain_at` would be the query's.
+        raise Refusal("UNAVAILABLE", text, retry_after_s=1) from None
+
+
+async def _find_or_rule_out(venue: Venue, asker: Asker, name: str, deadline_ns: int) -> c.Order:
     deadline, has_passed = write_time(deadline_ns), False
     try:
         has_passed = await venue.requests.has_log_passed(asker, deadline_ns)
         return await venue.order_by_name(asker, name)
     except Refusal as refusal:
-        if refusal.code == "OUTCOME_UNKNOWN":  # Its `certain_at` would be that of the query.
-            text = "the log did not answer the query in time"
-            raise Refusal("UNAVAILABLE", text, retry_after_s=1) from None
         if refusal.is_stored and not has_passed:
             text = f"{refusal.detail}; another copy can still be accepted until {deadline}"
             raise Refusal("NOT_FOUND", text, certain_at=deadline, is_final=False) from None
