@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Final
 
 from oms.bounds import EVENT_BYTES
-from oms.messages.commands import Named, NewLink, NewOrder, OrderCommand, ReplaceOrder
+from oms.messages.commands import Named, NewLink, NewOrder, OrderCommand
 from oms.messages.enums import EventKind, Phase, TimeInForce
 from oms.messages.event_records import pick
 from oms.messages.reasons import RejectReason
@@ -53,7 +53,7 @@ class MissingClose:
         request = command.request if isinstance(command, Named) else command
         if isinstance(request, NewLink):  # Only the entry of a link can be for an auction.
             request = request.orders[0]
-        if not isinstance(request, NewOrder | ReplaceOrder) or request.time_in_force != _FOR_CLOSE:
+        if getattr(request, "time_in_force", 0) != _FOR_CLOSE:
             return command
         instrument_id = request.instrument_id if isinstance(request, NewOrder) else 0
         if refusals.is_invalid(command) or not self.never_closes(instrument_id):

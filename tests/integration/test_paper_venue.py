@@ -3,6 +3,7 @@
 import json
 import re
 import signal
+import socket
 import time
 from contextlib import closing
 from datetime import UTC, datetime, timedelta
@@ -12,14 +13,16 @@ import grpc
 import pytest
 
 from oms.cli.run_bot import own_key
-from oms.client import Client
 from oms.grpc import quorate_pb2 as pb
 from oms.grpc.quorate_pb2_grpc import QuorateStub
 from oms.local.venue import LocalVenue
+from oms.wire import ouch, soupbin
+from oms.wire import ouch_messages as m
 from tests.support.fix_client import FixClient
 from tests.support.oms_command import oms_here
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
+OUTCOMES = {b"SA": True, b"SJ": False}  # These begin OUCH's Accepted and Rejected.
 
 
 @pytest.fixture
@@ -28,25 +31,32 @@ def data(tmp_path):
     oms_here("down", "--data", str(tmp_path / "venue"), environment={})
 
 
-def accepts_orders_for_the_close(venue, name):
+def accepts_orders_for_the_close(venue, number):
     """Return whether OUCH, FIX and gRPC's `Trade` each accept a bid for the close."""
     password = re.search(r"GUEST +(\S+)", (venue.folder.path / "first-logins.txt").read_text())[1]
-    with Client.connect(venue.gateway_addresses, "GUEST", password) as client:
-        order = client.enter("BRK.B", "BUY", "1", "97", tif="AT_THE_CLOSE")
-        order.outcome(timeout=60)
-        accepted = [order.status != "REJECTED"]
+    with socket.create_connection(venue.addresses_of("binary")[0], timeout=60) as line:
+        login = soupbin.LoginRequest(b"GUEST", password.encode(), b"", 0, None)
+        line.sendall(soupbin.login_request(login))
+        bid = m.EnterOrder(number, ord("B"), 100, b"BRK.B", 9_700, cross_type=m.CROSS_CLOSING)
+        with line.makefile("rb") as packets:
+            while (packet := packets.read(int.from_bytes(packets.read(2))))[:2] not in OUTCOMES:
+                assert packet
+                if packet.startswith(b"A"):  # The login is accepted.
+                    line.sendall(soupbin.unsequenced(ouch.encode(bid)))
+        accepted = [OUTCOMES[packet[:2]]]
     with closing(FixClient(venue.addresses_of("fix")[0], "GUEST", password)) as fix:
         fix.log_on((b"141", b"Y"))
         fix.send(
-            b"D", (b"11", name.encode()), (b"55", b"BRK.B"), (b"54", b"1"), (b"38", b"1"),
+            b"D", (b"11", b"fix-%d" % number), (b"55", b"BRK.B"), (b"54", b"1"), (b"38", b"1"),
             (b"40", b"2"), (b"44", b"97"), (b"59", b"7"), (b"60", b"20261221-04:08:03"),
         )  # fmt: skip
-        accepted.append(fix.next_without_gap_fills()[b"39"] != b"8")
+        report = next(one for one in iter(fix.next, None) if one[b"35"] == b"8")
+        accepted.append(report[b"39"] != b"8")
     with grpc.insecure_channel("{}:{}".format(*venue.addresses_of("grpc")[0])) as channel:
         stub = QuorateStub(channel)
         token = stub.CreateToken(pb.TokenRequest(user="GUEST", password=password)).token
         entry = pb.OrderEntry(
-            client_order_id=f"{name}-grpc", symbol="BRK.B", side="BUY", order_qty="1", price="97",
+            client_order_id=f"grpc-{number}", symbol="BRK.B", side="BUY", order_qty="1", price="97",
             time_in_force="AT_THE_CLOSE",
         )  # fmt: skip
         requests = [pb.TradeRequest(login=pb.TradeLogin()), pb.TradeRequest(enter=entry)]
@@ -83,9 +93,9 @@ def test_a_bot_can_invest_its_account_at_once(data):
     assert held == {"AAPL": 900.5, "BRK.B": -300}
 
     venue = LocalVenue.open(data)
-    assert accepts_orders_for_the_close(venue, "never") == [False] * 3
+    assert accepts_orders_for_the_close(venue, 1) == [False] * 3
     oms_here("admin", "phase", "BRK.B", "CLOSING_AUCTION", "--data", str(data), environment={})
-    assert accepts_orders_for_the_close(venue, "now") == [True] * 3
+    assert accepts_orders_for_the_close(venue, 2) == [True] * 3
     for words in ("phase AAPL HALTED", "split AAPL 4:1", "phase AAPL CONTINUOUS"):
         done = oms_here("admin", *words.split(), "--data", str(data), environment={})
         assert not done.stderr
