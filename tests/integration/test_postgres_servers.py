@@ -118,6 +118,9 @@ def test_the_hint_names_a_server_of_the_wrong_kind(standby, dsn, log):
     for options in ("", "?target_session_attrs=primary"):
         printed = export(standby.dsn("postgres") + options, *place, code=1)
         assert "the server is a standby" in printed
+        assert "pooler that follows the primary, with target_session_attrs=any" in printed
+    printed = export(standby.dsn("postgres") + "?target_session_attrs=any", *place, code=1)
+    assert "pooler" not in printed  # The server itself has rejected the write.
     for wanted in ("standby", "read-only"):
         printed = export(f"{dsn}?target_session_attrs={wanted}", *place, code=1)
         assert "set target_session_attrs to read-write" in printed

@@ -52,6 +52,15 @@ _IS_READ_ONLY: Final = ("session is read-only", "server is in hot standby mode")
 _IS_WRITABLE: Final = ("session is not read-only", "server is not in hot standby mode")
 _MAY_BE_CLEAR: Final = (b"allow", b"prefer")  # The default `sslmode` of libpq is `prefer`.
 _LACKS_TLS: Final = "server does not support SSL"
+_USE_PRIMARY: Final = (
+    "the server is a standby or is read-only; list a running primary among the hosts, and leave"
+    " target_session_attrs unset or set it to read-write"
+)
+_BEHIND_POOLER: Final = (
+    "but a pooler such as PgBouncer can still report that state after a failover, so in that case"
+    " connect to PostgreSQL directly, or to one pooler that follows the primary, with"
+    " target_session_attrs=any"
+)
 _CHECK_SERVER: Final = "check the server, the connection string and the password file"
 
 
@@ -205,13 +214,10 @@ def _time_limit(cursor: Cursor) -> Iterator[None]:
 
 def _explained(error: psycopg.Error) -> QuorateError:
     why = " ".join((error.diag.message_primary or str(error)).split())
-    is_read_only = isinstance(error, psycopg.errors.ReadOnlySqlTransaction)
-    if is_read_only or any(text in why for text in _IS_READ_ONLY):
-        do = (
-            "the server is a standby or is read-only; list a running primary among the hosts, and"
-            " leave target_session_attrs unset or set it to read-write"
-        )
-        return cannot_export(why, do, Unavailable)
+    if isinstance(error, psycopg.errors.ReadOnlySqlTransaction):
+        return cannot_export(why, _USE_PRIMARY, Unavailable)
+    if any(text in why for text in _IS_READ_ONLY):  # libpq has only seen the login's parameters.
+        return cannot_export(why, f"{_USE_PRIMARY}; {_BEHIND_POOLER}", Unavailable)
     if any(text in why for text in _IS_WRITABLE):
         do = "the export cannot write to a standby; set target_session_attrs to read-write"
         return cannot_export(why, do, Unavailable)
