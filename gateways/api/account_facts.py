@@ -36,8 +36,7 @@ WHERE f.account_id = :account_id AND e.time_ns > :reset_ns AND {}
 ORDER BY f.day, f.event_seq
 """
 _EARLIER_FILLS: Final = _FILLS.format(
-    "f.day IN (SELECT day FROM days WHERE last_seq < :day_seq AND trading_date >= :first_date"
-    " ORDER BY day DESC LIMIT :day_count)"
+    "f.day IN (SELECT day FROM days WHERE last_seq < :day_seq ORDER BY day DESC LIMIT :day_count)"
 )
 _TODAYS_FILLS: Final = _FILLS.format(
     "f.day = (SELECT min(day) FROM days WHERE last_seq >= :day_seq) AND f.event_seq <= :seq"
@@ -50,7 +49,6 @@ class Period(NamedTuple):
     day_seq: int  # The first event of the current trading day.
     reset_ns: int
     bust_seq: int  # The account's last bust.
-    first_date: int  # Trading days before this date, as yyyymmdd, are not counted.
 
 
 class AccountFacts:

@@ -5,8 +5,8 @@ Called by the routes and the dialects.
 
 import asyncio
 from collections.abc import Iterable
-from datetime import UTC, date, timedelta, tzinfo
-from itertools import islice, pairwise, tee
+from datetime import UTC, date, tzinfo
+from itertools import pairwise, tee
 from typing import Annotated, Final, NamedTuple
 
 from msgspec import Meta
@@ -104,21 +104,6 @@ def imitates_stock_broker(venue: Venue) -> bool:
 async def has_paper_days(venue: Venue) -> bool:
     """Whether this is a paper venue that follows its original schedule. Raises: Refusal."""
     return venue.paper is not None and await _timetable(venue) == paper_days.SCHEDULE
-
-
-async def earlier_paper_date(venue: Venue, day_count: int) -> int:
-    """The date, as yyyymmdd, that is this many scheduled trading days before the current one.
-
-    A paper venue's log lacks the days on which the venue was stopped. The result is 0 on any other
-    venue, and without a schedule. Raises: Refusal.
-    """
-    timetable = None if venue.paper is None else await _timetable(venue)
-    if timetable is None or not venue.trading_date:
-        return 0
-    today = date_of(venue.trading_date)
-    earlier = (today - timedelta(days=count) for count in range(1, DAYS_SEEN))
-    found = next(islice(filter(timetable.plan_of, earlier), day_count - 1, None), None)
-    return 0 if found is None else int(f"{found:%Y%m%d}")
 
 
 async def local_hours(call: Call, *, first: date, last: date) -> list[LocalHours]:

@@ -18,6 +18,7 @@ class End(Enum):
     GONE = "the gateway is stopping; resume at another gateway"  # Or the client has left.
     CUT_OFF = "the gateway has no leader; resume at another gateway"
     TOO_SLOW = "the client is reading too slowly; reconnect, and resume where it stopped reading"
+    TOO_FAST = "the client has sent more requests in a second than the imitated service allows"
     LOGGED_OUT = "the session's login has ended"
     DAY_CHANGED = "the day changed during the replay; resume with `after` and `trading_date`"
     NO_LOGIN = "the client did not authenticate in time"

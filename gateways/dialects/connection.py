@@ -34,7 +34,7 @@ JsonMessage = dict[str, Any]  # type: ignore[explicit-any]  # JSON
 class DialectConnection(abc.ABC):
     """The base class of a dialect's WebSockets."""
 
-    is_packed = False  # Its messages are sent as binary frames, and not as text.
+    is_binary = False  # The messages are sent as binary frames, and not as text.
     has_heartbeats = False  # `translate` gets a heartbeat every second.
 
     def __init__(

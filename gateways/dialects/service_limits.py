@@ -1,4 +1,4 @@
-"""Applies the rate limits of the imitated service, on a test venue without safeguards for bots.
+"""Applies the rate limits of the imitated service, on a test venue.
 
 The gateway's own limits, which are normally higher, apply as well. A bucket refills continuously,
 so it allows every burst that the service allows in one period.

@@ -191,7 +191,7 @@ class Dialect(NamedTuple):
     alternatives: Mapping[str, str] = MappingProxyType(
         {}
     )  # What to use instead of an unsupported path.
-    # A test venue can turn off what the service itself lacks (docs/bots.md, Safeguards).
+    # A test venue tolerates nothing that the service rejects (docs/bots.md, Safeguards).
     has_safeguards: bool = True
     service_limits: Published | None = None  # They apply only without the safeguards.
 

@@ -20,6 +20,7 @@ BATCH: Final = "websocket.send_batch"  # The message has the keys `payloads` and
 WRITE_NOW: Final = "quorate.write_now"  # The scope's `state` has `write_now` under this key.
 PING_EVERY_S: Final = 20.0
 PONG_WITHIN_S: Final = 20.0
+BINANCE_PONG_WITHIN_S: Final = 60.0
 
 
 class BatchingWebSocket(BudgetedWebSocket):
@@ -31,6 +32,11 @@ class BatchingWebSocket(BudgetedWebSocket):
             await super().run_asgi()
         finally:
             self.scope["state"].pop(WRITE_NOW, None)  # It is a reference cycle.
+
+    def start_keepalive(self) -> None:
+        if self.scope["path"].startswith("/binance/"):
+            self.ping_timeout = BINANCE_PONG_WITHIN_S
+        super().start_keepalive()
 
     def keepalive_timeout(self) -> None:
         """End a silent connection. uvicorn would wait for the client to read all pending data."""

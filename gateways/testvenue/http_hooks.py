@@ -7,7 +7,6 @@ from typing import Final
 
 from starlette.types import Receive, Scope, Send
 
-from oms.config.venue_kind import NO_SAFEGUARDS_FILE
 from oms.datadir import control_on_demand, paper_mark
 from oms.datadir.drill_mark import MarkReader
 from oms.gateways.api.calls import Route
@@ -45,8 +44,7 @@ class HttpFaultHooks(FaultHooks):
             service.venue.checks.never_closes = self._close.never_closes
         is_scheduled = partial(paper_days.is_followed, self._data)
         self._hold = MidnightHold(service.venue, paper.symbols, is_scheduled) if paper else None
-        if (self._data / NO_SAFEGUARDS_FILE).exists():  # No other venue can belong to a drill.
-            service.venue.drill = MarkReader(self._data).read
+        service.venue.drill = MarkReader(self._data).read
         self._controls: ControlClient | None = None
         if control_on_demand.is_offered(self._data):
             start = partial(control_on_demand.start, self._data)
@@ -57,8 +55,7 @@ class HttpFaultHooks(FaultHooks):
         return route if self._hold is None else self._hold.in_route(route)
 
     def wrap_dialect(self, dialect: Dialect) -> Dialect:
-        has_safeguards = not (self._data / NO_SAFEGUARDS_FILE).exists()
-        dialect = self._requests.in_dialect(dialect._replace(has_safeguards=has_safeguards))
+        dialect = self._requests.in_dialect(dialect._replace(has_safeguards=False))
         return dialect if self._hold is None else self._hold.in_dialect(dialect)
 
     def extra_routes(self) -> Sequence[Route]:

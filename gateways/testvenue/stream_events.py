@@ -27,9 +27,12 @@ _BINANCE_KINDS: Final = {
 _ALPACA_CONTROL_MESSAGES: Final = frozenset(("success", "error", "subscription"))
 
 
-def websocket_event_kind(path: str, text: str | None, packed: bytes | None) -> str:
+def websocket_event_kind(path: str, text: str | None, binary: bytes | None) -> str:
     """Returns "order", "balance", "market", DEPTH_UPDATE, or an empty string for no event."""
-    message = msgspec.msgpack.decode(packed) if packed else msgspec.json.decode(text or "null")
+    if binary and not binary.startswith(b"{"):  # Alpaca's account stream has JSON in binary frames.
+        message = msgspec.msgpack.decode(binary)
+    else:
+        message = msgspec.json.decode(binary or text or "null")
     return _KIND_BY_PREFIX.get(f"/{path.split('/')[1]}", _own_kind)(message)
 
 

@@ -11,7 +11,7 @@ from typing import Final
 from oms.config import GatewaySettings, load
 from oms.config.fix import FILE_NAME as FIX_FILE
 from oms.config.fix import FixSettings
-from oms.config.venue_kind import NO_SAFEGUARDS_FILE, PAPER_FILE, RESET_FILE
+from oms.config.venue_kind import PAPER_FILE, RESET_FILE
 from oms.datadir.folder import DataFolder
 from oms.datadir.processes import COUNTERPARTY, HISTORY, ROBOTS, TIMETABLE
 from oms.transport import keys
@@ -31,7 +31,6 @@ _NEEDED: Final = (
     f"{HISTORY}.on-demand",
     f"{COUNTERPARTY}.toml",
     RESET_FILE,
-    NO_SAFEGUARDS_FILE,
     PAPER_FILE,
     "resets.txt",
     "price-paths.json",

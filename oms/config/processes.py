@@ -113,7 +113,7 @@ class GatewaySettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         reads_per_second: Each user's rate limit for other requests (REST and gRPC only).
         binance_weight_per_minute: The request weight that one client address can use in a minute
             of the Binance-compatible API (HTTP gateways only). Binance allows 6000. By default, the
-            weight is limited only on a venue without safeguards for bots, where the limit is 6000.
+            weight is limited only on a test venue, where the limit is 6000.
         tls_certificate: The path of the TLS certificate, in PEM format. By default, a gateway that
             listens beyond loopback uses the certificate that the venue has issued to it.
         tls_key: The path of the certificate's private key, in PEM format and without a passphrase.

@@ -319,7 +319,8 @@ class VenueConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         capacity: The sizes of the engine's tables.
         risk: The default risk limits.
         fees: The fee schedules.
-        test_venue: Whether `oms admin reset` and fault injection are allowed.
+        test_venue: Whether `oms admin reset` and fault injection are allowed, and the Binance and
+            Alpaca APIs are as strict as those services.
         time_zone: The IANA time zone of trading dates, such as "America/New_York".
         timetable: How trading days change. "midnight" starts a new day at each midnight, and keeps
             the instruments' phases. "manual" leaves the days to `oms admin day`. A table has the
@@ -336,8 +337,6 @@ class VenueConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         election_timeout_ms: The election timeout of the nodes of a venue on one host, in
             milliseconds. The default is 2000 for the `venue` fixture and `LocalVenue.temporary`,
             and otherwise 300.
-        bot_safeguards: Whether the Binance and Alpaca APIs tolerate mistakes that those services
-            do not, such as a repeated request. Only a test venue on one host can turn this off.
     """
 
     instruments: list[InstrumentConfig]
@@ -358,7 +357,6 @@ class VenueConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     fix: FixConfig = msgspec.field(default_factory=FixConfig)
     counterparty: list[CounterpartyRule] = []
     election_timeout_ms: ElectionTimeout | None = None
-    bot_safeguards: bool = True
     timetable: Literal["midnight", "manual"] | dict[str, object] | None = None
 
 

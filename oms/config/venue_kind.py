@@ -4,7 +4,6 @@ from pathlib import Path
 from typing import Final
 
 RESET_FILE: Final = "reset.bin"
-NO_SAFEGUARDS_FILE: Final = "no_bot_safeguards"  # It is empty, and only a test venue reads it.
 PAPER_FILE: Final = "paper.toml"  # `oms/datadir/paper_mark.py` describes it.
 
 

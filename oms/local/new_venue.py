@@ -25,7 +25,7 @@ from oms.bounds import ELECTION_TIMEOUT_MAX_MS, ELECTION_TIMEOUT_MS
 from oms.config import RobotsConfig, VenueConfig, plain_path, refused_config
 from oms.config.standing_rules import StandingRules
 from oms.config.timeouts import ElectionTimeout
-from oms.config.venue_kind import NO_SAFEGUARDS_FILE, RESET_FILE
+from oms.config.venue_kind import RESET_FILE
 from oms.datadir import folder_format
 from oms.datadir.cluster_file import FORMAT_VERSION, PORTS_OF_NODE, ClusterFile, HostedNode
 from oms.datadir.folder import (
@@ -168,8 +168,6 @@ def format_folder(path: Path, config: VenueConfig, **wanted: Unpack[Options]) ->
         files[f"{ROBOTS}.toml"] = to_toml(known).encode()
     if config.counterparty:
         files[f"{COUNTERPARTY}.toml"] = to_toml(StandingRules(config.counterparty)).encode()
-    if not config.bot_safeguards:
-        files[NO_SAFEGUARDS_FILE] = b""
     finish = None
     if "past" in wanted:
         finish = partial(write_past, entries=wanted["past"](beginning[GENESIS]))
@@ -179,8 +177,6 @@ def format_folder(path: Path, config: VenueConfig, **wanted: Unpack[Options]) ->
 def _refuse_test_settings(config: VenueConfig) -> None:
     if config.counterparty:
         raise refused_config("counterparty: standing rules require `test_venue = true`")
-    if not config.bot_safeguards:
-        raise refused_config("bot_safeguards: the value false requires `test_venue = true`")
 
 
 def _checked_timeout(timeout_ms: int | None) -> int | None:

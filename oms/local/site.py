@@ -99,8 +99,6 @@ def make_site(
     kinds = [Gateway(one.protocol, one.name) for one in hosted_gateways]
     if config.counterparty:
         raise refused_config("counterparty: standing rules require a test venue on one host")
-    if not config.bot_safeguards:
-        raise refused_config("bot_safeguards: the value false requires a test venue on one host")
     if config.election_timeout_ms is not None:
         raise refused_config("election_timeout_ms: on several hosts, set it in each node.toml")
     new = new_venue(config, hosted, kinds)

@@ -26,16 +26,16 @@ def _websocket(person, path, requests, confirmation, *, is_packed=False, **optio
     with connect(f"ws://{host}:{port}{path}", **options) as socket:
         for request in requests:
             socket.send(msgspec.msgpack.encode(request) if is_packed else json.dumps(request))
-        messages = _messages(socket)
+        messages = _messages(socket, is_packed)
         assert any(confirmation in message for message in messages)
         yield messages
 
 
-def _messages(socket):
+def _messages(socket, is_packed):
     with contextlib.suppress(ConnectionClosed):
         while True:
-            message = socket.recv(timeout=WITHIN_S)
-            yield message if isinstance(message, str) else str(msgspec.msgpack.decode(message))
+            message = socket.recv(timeout=WITHIN_S, decode=not is_packed)
+            yield str(msgspec.msgpack.decode(message)) if is_packed else message
 
 
 def own_orders(person):

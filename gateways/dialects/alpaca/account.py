@@ -1,17 +1,16 @@
 """Describes the account and its settings in Alpaca's dialect.
 
-The venue lends no money, so every margin requirement is the position's full value. It counts day
-trades, but does not flag or restrict pattern day traders. Only a paper venue and
-`oms drill --stocks` imitate a margin account.
+The venue lends no money, so every margin requirement is the position's full value. Only a paper
+venue and `oms drill --stocks` imitate a margin account. Alpaca has withdrawn its fields about day
+trading, so a test venue omits them.
 """
 
 from decimal import Decimal
 from typing import Final
 
-from oms.gateways.api.account_facts import EARLIER_DAYS, Period
+from oms.gateways.api.account_facts import Period
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.holdings import money
-from oms.gateways.api.hours import earlier_paper_date
 from oms.gateways.api.text import write_time
 from oms.gateways.dialects import incomplete, queries
 from oms.gateways.dialects.alpaca import holdings, stock_drill
@@ -21,6 +20,9 @@ from oms.messages.enums import ShortSale
 from oms.messages.views import AccountView
 
 _FIRST_CURRENCY: Final = 1
+_WITHDRAWN: Final = frozenset(
+    ("daytrade_count", "daytrading_buying_power", "pattern_day_trader", "dtbp_check", "pdt_check")
+)
 
 
 @holdings.between_actions
@@ -62,7 +64,7 @@ async def _describe_account(request: DialectRequest) -> object:
     }
     recorded, is_behind = await _recorded_fields(request, account, seq)
     names = venue.names
-    body = {
+    body: JsonObject = {
         "id": account_uuid(account.account_id),
         "account_number": names.accounts[account.account_id],
         "currency": names.currencies.get(_FIRST_CURRENCY) or queries.CURRENCY,
@@ -74,7 +76,15 @@ async def _describe_account(request: DialectRequest) -> object:
         "multiplier": str(multiplier),
         **WORDS.same["account"],
     }
-    return incomplete.marked(request, body, "day trades") if is_behind else body
+    if is_behind and request.has_safeguards:
+        return incomplete.marked(request, body, "day trades")
+    return _offered_fields(request, body)
+
+
+def _offered_fields(request: DialectRequest, body: JsonObject) -> JsonObject:
+    if request.has_safeguards:
+        return body
+    return {name: value for name, value in body.items() if name not in _WITHDRAWN}
 
 
 def _may_sell_short(account: AccountView) -> bool:
@@ -90,11 +100,8 @@ async def _recorded_fields(
     Raises: Refusal.
     """
     venue = request.call.venue
-    first_date = await earlier_paper_date(venue, EARLIER_DAYS)
     content = await queries.account_content(request, queries.own_account(request))
-    period = Period(
-        venue.reader.day_seq, venue.reset_ns(), content.history.last_bust_seq, first_date
-    )
+    period = Period(venue.reader.day_seq, venue.reset_ns(), content.history.last_bust_seq)
     created_ns, day_trades = await content.facts.read(venue.past_days, account, seq, period)
     fields: JsonObject = {
         "created_at": None if created_ns is None else in_microseconds(write_time(created_ns)),
@@ -106,7 +113,7 @@ async def _recorded_fields(
 async def _describe_settings(request: DialectRequest) -> object:
     account, _ = await holdings.account_view(request)
     instruments = request.call.venue.names.instruments.values()
-    return {
+    body: JsonObject = {
         "no_shorting": not _may_sell_short(account),
         "fractional_trading": any(one.quantity_scale for one in instruments),
         "max_margin_multiplier": str(
@@ -114,6 +121,7 @@ async def _describe_settings(request: DialectRequest) -> object:
         ),
         **WORDS.same["configurations"],
     }
+    return _offered_fields(request, body)
 
 
 ACCOUNT: Final = {

@@ -19,7 +19,7 @@ from oms.gateways.dialects.alpaca.market_times import read_date
 from oms.gateways.dialects.alpaca.words import asset_id, symbol_of_asset
 from oms.gateways.dialects.table import DialectRequest, Operation
 from oms.messages.directory_parts import Also, RowSelection
-from oms.messages.enums import HaltRank, Restriction
+from oms.messages.enums import Restriction
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory, InstrumentView
 
@@ -79,8 +79,9 @@ def _describe(request: DialectRequest, view: InstrumentView) -> JsonObject:
     symbol = venue.names.label(view.instrument_id).symbol
     lot_size = write_decimal(view.lot_size, view.quantity_scale)
     tick = tick_at(view, venue.names, view.last_price or view.reference_price)
-    is_tradable = not (view.is_killed or view.is_delisted or view.halt_rank == HaltRank.NAMED)
+    is_tradable = not view.is_killed and not view.is_delisted
     is_shortable = is_tradable and not view.restriction & _NO_SHORT_SALES
+    margin_percent = 100 // stock_drill.multiplier(venue)
     return {
         "id": asset_id(symbol),
         "class": ASSET_CLASS,
@@ -90,8 +91,11 @@ def _describe(request: DialectRequest, view: InstrumentView) -> JsonObject:
         "status": "inactive" if view.is_delisted else "active",
         "tradable": is_tradable,
         "marginable": imitates_stock_broker(venue),  # No other venue lends money.
-        "maintenance_margin_requirement": 100 // stock_drill.multiplier(venue),
+        "maintenance_margin_requirement": margin_percent,
+        "margin_requirement_long": str(margin_percent),
+        "margin_requirement_short": str(margin_percent),
         "shortable": is_shortable,
+        "borrow_status": "easy_to_borrow" if is_shortable else "hard_to_borrow",
         "easy_to_borrow": is_shortable,
         "fractionable": view.lot_size % 10**view.quantity_scale != 0,
         "attributes": [],

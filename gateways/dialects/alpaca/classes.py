@@ -12,6 +12,7 @@ from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.dialects import linked, queries
+from oms.gateways.dialects.alpaca import amounts
 from oms.gateways.dialects.alpaca.words import WORDS
 from oms.gateways.dialects.table import DialectRequest
 
@@ -19,6 +20,7 @@ SIMPLE: Final = "simple"
 _CLASSES: Final = (SIMPLE, "bracket", "oco", "oto")
 _LEG_FIELDS: Final = {"take_profit": ("limit_price",), "stop_loss": ("stop_price", "limit_price")}
 _ENTRY_TYPES: Final = ("market", "limit", "stop", "stop_limit")
+_STOP_DISTANCE: Final = Decimal("0.01")
 _NOT_WITH_LEGS: Final = ("notional", "trail_price", "trail_percent")
 
 
@@ -72,6 +74,26 @@ async def enter_oco(request: DialectRequest, note: str | None) -> c.Link:
         take_profit.body["client_order_id"] = request.parameters["client_order_id"]
     take_profit.body["note"] = note
     return await linked.enter(request, None, [take_profit, stop_loss], reduces=True)
+
+
+async def stop_rejection(request: DialectRequest) -> Refusal | None:
+    """Alpaca's rejection of a stop-loss that the market has reached. Raises: Refusal.
+
+    The engine compares the stop price only with the expected price of the entry, which for a limit
+    order is its limit.
+    """
+    given = request.parameters
+    if "stop_loss" not in given or given["type"] != "limit":
+        return None
+    last_price = (await amounts.instrument(request, given["symbol"])).last_price
+    if last_price is None:
+        return None
+    distance = Decimal(last_price) - Decimal(_read_prices(request, "stop_loss")["stop_price"])
+    is_below = given["side"] == "buy"
+    if (distance if is_below else -distance) >= _STOP_DISTANCE:
+        return None
+    where = f"{'below' if is_below else 'above'} the market price {last_price}"
+    return wrong_field("stop_loss.stop_price", f"must be at least {_STOP_DISTANCE} {where}")
 
 
 def _read_leg(request: DialectRequest, name: str, side: str) -> linked.Part:

@@ -11,6 +11,7 @@ from oms.gateways.api.text import NS
 
 _TIMEFRAME: Final = re.compile(r"([0-9]{1,2})([A-Za-z]+)")
 _FRACTION: Final = re.compile(r"[.,]([0-9]+)")
+_RFC_3339: Final = re.compile(r"\d{4}-\d\d-\d\d(T\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d))?")
 _FRACTION_DIGITS: Final = 9
 _DATE_LENGTH: Final = len("2026-03-02")
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
@@ -45,6 +46,13 @@ def read_time_ns(name: str, text: str, day_zone: tzinfo, *, is_end: bool = False
     fraction = _FRACTION.search(text)
     digits = fraction[1][:_FRACTION_DIGITS] if fraction else ""
     return _whole_ns(moment) + int(digits.ljust(_FRACTION_DIGITS, "0"))
+
+
+def require_rfc_3339(name: str, text: str) -> None:
+    """Reject the other forms that `read_time_ns` accepts. Raises: Refusal."""
+    if not _RFC_3339.fullmatch(text):
+        detail = f"must be a date or a time with a zone, like 2026-03-02T09:30:00Z, not {text!r}"
+        raise wrong_field(name, detail)
 
 
 def read_date(name: str, text: str) -> date:

@@ -1,7 +1,7 @@
 """Finds orders that could take a position from one side to the other, which Alpaca rejects.
 
-Only a test venue without safeguards for bots calls this module. The engine itself already rejects
-a sale of more shares than a long position has available.
+Only a test venue calls this module. The engine itself already rejects a sale of more shares than
+a long position has available.
 """
 
 from decimal import Decimal

@@ -78,8 +78,9 @@ class AlpacaConnection(DialectConnection):
         self, endpoint: DialectEndpoint, stream: Stream, http_request: HttpRequest
     ) -> None:
         super().__init__(endpoint, stream, http_request)
-        self.is_packed = b"msgpack" in http_request.headers.get(b"content-type", b"")
+        self._is_packed = b"msgpack" in http_request.headers.get(b"content-type", b"")
         self._path = http_request.path["rest"].strip("/")
+        self.is_binary = self._is_packed or self._path == _ACCOUNT_PATH
         self._trade_updates = TradeUpdates()
         self._account: str | None = None  # whose trade updates the client listens to
         self._feed: MarketFeed | None = None  # once the client has logged in for market data
@@ -114,7 +115,7 @@ class AlpacaConnection(DialectConnection):
 
     def _decode(self, text: bytes) -> tuple[_Request, dict[str, list[str]]]:
         """The request, and its lists that are neither null nor empty. Raises: Refusal."""
-        is_json = not self.is_packed or text.startswith(b"{")
+        is_json = not self._is_packed or text.startswith(b"{")
         decode = msgspec.json.decode if is_json else msgspec.msgpack.decode
         try:
             fields = decode(text, type=dict[str, object])
@@ -185,7 +186,7 @@ class AlpacaConnection(DialectConnection):
                 return None
             tick, as_json, packed = shared
             if feed.take(tick):
-                ready.append(packed if self.is_packed else as_json)
+                ready.append(packed if self._is_packed else as_json)
         return ready
 
     async def translate(self, text: bytes) -> list[bytes]:
@@ -215,7 +216,7 @@ class AlpacaConnection(DialectConnection):
             yield rows
 
     def _encode(self, message: object) -> bytes:
-        return _pack(message) if self.is_packed else encode(message)
+        return _pack(message) if self._is_packed else encode(message)
 
 
 @lru_cache(maxsize=4_096)

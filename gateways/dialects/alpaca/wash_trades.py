@@ -1,6 +1,6 @@
 """Rejects an order that could trade with an open order of its own account, as Alpaca does.
 
-`entry.py` calls this module, only on a test venue without safeguards for bots. Alpaca exempts
+`entry.py` calls this module, only on a test venue. Alpaca exempts
 trailing stops and the orders of the classes `bracket`, `oco` and `oto`.
 """
 

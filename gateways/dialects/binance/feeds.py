@@ -306,6 +306,8 @@ def _read_symbol(request: DialectRequest, text: str) -> str:
     names = request.call.venue.names
     if text.upper() not in names.symbols:
         raise Refusal("UNKNOWN_INSTRUMENT", names.no_instrument(text.upper()))
+    if text != text.lower() and not request.has_safeguards:
+        raise Refusal("MALFORMED", f"a stream's symbol must be in lowercase: use {text.lower()}")
     return text.upper()
 
 

@@ -239,11 +239,11 @@ async def _open_lists(request: DialectRequest) -> object:
 
 async def _all_lists(request: DialectRequest) -> object:
     refuse_combination(request, "fromId", *paging.PERIOD)
-    rows = [
-        (queries.ms(linked.orders_of(link)[0].created_at), int(link.link_id), link)
-        async for link in _lists(request)
-    ]
-    rows.sort(key=lambda row: row[1])
+    entries = []
+    async for link in _lists(request):
+        created_ms = queries.ms(linked.orders_of(link)[0].created_at)
+        entries.append((int(link.link_id), created_ms, reports.list_updated_ms(link), link))
+    rows = paging.history_rows(request, entries)
     body = [reports.list_json(link) for link in paging.select(request, rows, "fromId")]
     cutoff = (await queries.own_states(request)).orders_cutoff()
     since_ns = paging.start_ns(request, rows, "fromId")

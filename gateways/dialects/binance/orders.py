@@ -136,11 +136,15 @@ async def _open_orders(request: DialectRequest) -> object:
 
 
 async def _all_orders(request: DialectRequest) -> object:
-    rows = [
-        (ms(order.created_at), int(order.order_id), order)
+    if paging.has_period(request):  # Binance then ignores `orderId`.
+        others = {name: text for name, text in request.parameters.items() if name != "orderId"}
+        request = request._replace(parameters=others)
+    entries = [
+        (int(order.order_id), ms(order.created_at), ms(order.updated_at), order)
         async for order in queries.orders(request)
         if not reports.was_rejected(order)
     ]
+    rows = paging.history_rows(request, entries)
     body = await reports.orders_json(request, paging.select(request, rows, "orderId"))
     cutoff = (await queries.own_states(request)).orders_cutoff()
     since_ns = paging.start_ns(request, rows, "orderId")

@@ -1,6 +1,7 @@
 """Selects the rows of `allOrders`, `allOrderList` and `myTrades` by Binance's paging parameters."""
 
 from collections.abc import Iterable, Mapping, Sequence
+from operator import itemgetter
 from typing import Final
 
 from oms.gateways.dialects.binance.errors import wrong_parameter
@@ -19,6 +20,25 @@ def microseconds(parameters: Mapping[str, str], name: str) -> int:
     return time if time >= _MICROSECONDS_FROM else time * 1_000
 
 
+def has_period(request: DialectRequest) -> bool:
+    return any(name in request.parameters for name in PERIOD)
+
+
+def history_rows[T](
+    request: DialectRequest, entries: Iterable[tuple[int, int, int, T]]
+) -> list[Row[T]]:
+    """Sort orders or lists, each given after its ID and its times of creation and last update.
+
+    A period selects by the last update. The rows are then in that order, so that the next page can
+    start at the last row's time.
+    """
+    if has_period(request):
+        rows = [(updated_ms, row_id, one) for row_id, _, updated_ms, one in entries]
+        return sorted(rows, key=itemgetter(0, 1))
+    rows = [(created_ms, row_id, one) for row_id, created_ms, _, one in entries]
+    return sorted(rows, key=itemgetter(1))
+
+
 def select[T](request: DialectRequest, rows: Iterable[Row[T]], from_parameter: str) -> list[T]:
     """The first rows from `startTime` or from an ID on, or else the last ones. Raises: Refusal."""
     parameters = request.parameters
@@ -31,12 +51,14 @@ def select[T](request: DialectRequest, rows: Iterable[Row[T]], from_parameter: s
 
 
 def start_ns[T](request: DialectRequest, rows: Sequence[Row[T]], from_parameter: str) -> int:
-    """Return a time before which a missing row would not be on the page. IDs ascend with time."""
+    """Return a time before which a missing row would not be on the page."""
     parameters = request.parameters
-    if "startTime" in parameters or from_parameter in parameters:
+    if "startTime" in parameters:
+        return microseconds(parameters, "startTime") // 1_000 * NS_PER_MS
+    if from_parameter in parameters:  # Without a period, the IDs ascend with the rows' times.
         least_id = number(parameters, from_parameter)
         earlier_ms = max((time_ms for time_ms, row_id, _ in rows if row_id <= least_id), default=0)
-        return max(earlier_ms, microseconds(parameters, "startTime") // 1_000) * NS_PER_MS
+        return earlier_ms * NS_PER_MS
     times = ((time_ms, row_id, time_ms) for time_ms, row_id, _ in rows)
     page = select(request, times, from_parameter)
     return page[0] * NS_PER_MS if len(page) == row_limit(request) else 0

@@ -223,6 +223,10 @@ def _expiry_reason(order: c.Order, kind: str, link: c.Link | None) -> str:
 # ---- lists
 
 
+def list_updated_ms(link: c.Link) -> int:
+    return max(ms(one.updated_at) for one in linked.orders_of(link))
+
+
 def list_json(link: c.Link) -> JsonObject:
     """An order list, with the IDs of its orders."""
     orders = linked.orders_of(link)
@@ -232,7 +236,7 @@ def list_json(link: c.Link) -> JsonObject:
         "listStatusType": "EXEC_STARTED" if link.is_open else "ALL_DONE",
         "listOrderStatus": "EXECUTING" if link.is_open else "ALL_DONE",
         "listClientOrderId": names.list_name(orders),
-        "transactionTime": max(ms(one.updated_at) for one in orders),
+        "transactionTime": list_updated_ms(link),
         "symbol": orders[0].symbol,
         "orders": [
             {

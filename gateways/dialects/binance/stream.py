@@ -1,9 +1,11 @@
 """One WebSocket in Binance's dialect.
 
 Binance serves its market streams (`market_streams.py`) and its WebSocket API (`session.py`) from
-different hosts. Here every connection offers both, and a request's method selects one of them.
+different hosts. On a test venue, the path selects one of them. On any other venue, every connection
+offers both.
 """
 
+from collections import deque
 from typing import Final
 from urllib.parse import unquote
 
@@ -12,6 +14,8 @@ import msgspec
 from oms.gateways.api.calls import HttpRequest, fault
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import Stream
+from oms.gateways.api.stream_end import End
+from oms.gateways.api.text import NS
 from oms.gateways.dialects.binance import market_streams, weights
 from oms.gateways.dialects.binance.market_streams import INVALID_JSON, MarketStreams
 from oms.gateways.dialects.binance.session import Session
@@ -20,6 +24,7 @@ from oms.gateways.dialects.endpoint import DialectEndpoint
 from oms.gateways.dialects.table import ServiceRefusal
 from oms.messages.words import NS_PER_MS
 
+REQUESTS_PER_S_MAX: Final = 5  # Binance ends a connection to the market streams that sends more.
 _FROM_CHANNEL: Final = b'{"type":'  # Other messages in the queue are already in Binance's form.
 _decode_message = msgspec.json.Decoder(JsonMessage).decode
 
@@ -47,6 +52,9 @@ class BinanceConnection(DialectConnection):
         self._options = {name: unquote(value) for name, _, value in pairs}  # A + is not a space.
         path = http_request.path["rest"]
         self._is_api = "ws-api" in path
+        self._offers_streams = endpoint.dialect.has_safeguards or not self._is_api
+        self._offers_api = endpoint.dialect.has_safeguards or self._is_api
+        self._requests_ns: deque[int] = deque(maxlen=REQUESTS_PER_S_MAX)
         is_combined = path.rstrip("/").endswith("/stream") or "streams" in self._options
         self._market = MarketStreams(self, is_combined=is_combined)
         returns_rate_limits = self._options.get("returnRateLimits", "").lower() != "false"
@@ -68,7 +76,18 @@ class BinanceConnection(DialectConnection):
     def close(self) -> None:
         self._market.close()
 
+    def _admit_request(self) -> bool:
+        """Count a request, and end the stream if it has sent too many within a second."""
+        now_ns, earlier = self.endpoint.shared.clock.monotonic_ns(), self._requests_ns
+        if len(earlier) == REQUESTS_PER_S_MAX and now_ns - earlier[0] < NS:
+            self.stream.end(End.TOO_FAST)
+            return False
+        earlier.append(now_ns)
+        return True
+
     async def obey(self, text: bytes) -> None:
+        if not self._offers_api and not self._admit_request():
+            return
         try:
             request = _decode_request(text)
         except msgspec.ValidationError as error:
@@ -88,13 +107,14 @@ class BinanceConnection(DialectConnection):
         if method is None:
             refusal = market_streams.invalid_request("missing field `method`")
             self._refuse_request(request.id, refusal)
-        elif method in market_streams.METHODS:
+        elif method in market_streams.METHODS and self._offers_streams:
             try:
                 result = await self._market.execute(method, request.params)
                 self.stream.say(encode({"result": result, "id": request.id}))
             except Refusal as refusal:
                 self._refuse(request.id, refusal)
-        elif method.isupper():  # Only the methods of the market streams are written in capitals.
+        elif self._offers_streams and (method.isupper() or not self._offers_api):
+            # Only the methods of the market streams are written in capitals.
             known = ", ".join(market_streams.METHODS)
             detail = f"unknown variant {method}, expected one of {known}"
             self._refuse_request(request.id, market_streams.invalid_request(detail))

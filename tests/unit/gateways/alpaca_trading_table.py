@@ -76,17 +76,19 @@ ACCOUNT = {
     **fields("account_number currency", str),
     "status": {"ACTIVE"},
     "created_at": (TIME, None),  # It is null without a reporting database.
-    "daytrade_count": int,
-    **fields("pattern_day_trader trade_suspended_by_user shorting_enabled", bool),
+    "daytrade_count?": int,  # Only a production venue has the optional fields.
+    "daytrading_buying_power?": DECIMAL,
+    "pattern_day_trader?": bool,
+    **fields("trade_suspended_by_user shorting_enabled", bool),
     **fields("trading_blocked transfers_blocked account_blocked", bool),
     **fields("cash portfolio_value equity last_equity", DECIMAL),
     **fields("long_market_value short_market_value multiplier sma", DECIMAL),
-    **fields("buying_power daytrading_buying_power regt_buying_power", DECIMAL),
+    **fields("buying_power regt_buying_power", DECIMAL),
     **fields("initial_margin maintenance_margin last_maintenance_margin", DECIMAL),
     **FROM_SDKS["account"],
 }
 CONFIGURATIONS = {
-    **fields("dtbp_check pdt_check", {"both", "entry", "exit"}),
+    **fields("dtbp_check? pdt_check?", {"both", "entry", "exit"}),
     **fields("suspend_trade no_shorting fractional_trading", bool),
     "trade_confirm_email": {"all", "none"},
     "max_margin_multiplier": {"1", "2"},

@@ -112,7 +112,7 @@ def test_money_and_prices_have_the_sdks_fields() -> None:
             "bars"
         ]
         assert [(one["o"], one["v"]) for one in bars["OAK"]] == [(101.0, 3.0)]
-        assert bars["ELM"] == []
+        assert "ELM" not in bars
         today = f"{served.server._service.venue.trading_date}"
         today = f"{today[:4]}-{today[4:6]}-{today[6:]}"  # as a date it has its last minute, too
         path = f"/stocks/OAK/bars?timeframe=1Min&start={today}&end={today}"

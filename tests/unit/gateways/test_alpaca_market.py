@@ -283,9 +283,10 @@ def test_assets_are_filtered_found_by_id_and_show_their_restrictions() -> None:
             (True, False),
         ]
         market.administer(ac.SetKill, KillScope.INSTRUMENT, 1, 1)
-        assert not (await get(served, "/assets/OAK"))["tradable"]
-        market.administer(ac.SetPhase, 2, Phase.HALTED)
-        assert not (await get(served, "/assets/ELM"))["tradable"]
+        killed = await get(served, "/assets/OAK")
+        assert (killed["tradable"], killed["borrow_status"]) == (False, "hard_to_borrow")
+        market.administer(ac.SetPhase, 2, Phase.HALTED)  # Alpaca reports a halt only as a status.
+        assert (await get(served, "/assets/ELM"))["tradable"]
 
     play(scenario)
 

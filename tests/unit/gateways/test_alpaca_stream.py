@@ -32,7 +32,12 @@ def test_an_account_hears_of_its_orders_once_it_has_proved_itself() -> None:
 
             async def said(**request: object) -> dict:
                 await stream.send(json.dumps(request))
-                return json.loads(await stream.recv())["data"]
+                return await received()
+
+            async def received() -> dict:
+                frame = await stream.recv()
+                assert isinstance(frame, bytes)  # Alpaca sends its JSON in binary frames.
+                return json.loads(frame)["data"]
 
             listen = {"action": "listen", "data": {"streams": ["trade_updates"]}}
             assert (await said(**listen))["status"] == "unauthorized"
@@ -42,7 +47,7 @@ def test_an_account_hears_of_its_orders_once_it_has_proved_itself() -> None:
             assert (await said(action="authenticate", data=proof))["status"] == "authorized"
             assert (await said(**listen)) == {"streams": ["trade_updates"]}
             order = await buy(served, qty="3")
-            new, fill = [json.loads(await stream.recv())["data"] for _ in range(2)]
+            new, fill = [await received() for _ in range(2)]
             assert (new["event"], fill["event"], fill["position_qty"]) == ("new", "fill", "1000003")
             assert new["order"]["id"] == fill["order"]["id"] == order["id"]
             assert (fill["price"], fill["qty"]) == ("101", "3")

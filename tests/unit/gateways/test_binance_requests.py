@@ -12,6 +12,7 @@ from tests.support.documented import check_parameters
 from tests.unit.gateways.binance_client import call, column, error, other_enters, send, trade_at
 from tests.unit.gateways.binance_trading_table import ENDPOINTS
 from tests.unit.gateways.served_api import play
+from tests.unit.gateways.test_binance_lists import OCO
 from tests.unit.gateways.test_binance_orders import LIMIT, MARKET, SALE, limit
 from tests.unit.gateways.test_order_changes import OAK, administer
 
@@ -184,6 +185,35 @@ def test_orders_and_trades_are_paged_by_id_and_by_time():
         assert trade["id"] == trade_ids[1]
         mixed = await error(served, "GET", "myTrades", symbol="OAK", fromId=1, startTime=1)
         assert mixed["code"] == -1128
+
+    play(scenario)
+
+
+def test_a_period_selects_orders_and_lists_by_their_last_update():
+    async def scenario(served):
+        async def found(path, key, **page):
+            return column(await call(served, "GET", path, **page), key)
+
+        order_id = (await limit(served))["orderId"]
+        entered = await call(served, "POST", "orderList/oco", **OCO)
+        list_id, leg_ids = entered["orderListId"], sorted(column(entered["orders"], "orderId"))
+        served.pass_time(1_000_000_000)
+        between_ms = now_ms(served)
+        served.pass_time(1_000_000_000)
+        await call(served, "DELETE", "orderList", symbol="OAK", orderListId=list_id)
+        served.pass_time(1_000_000_000)
+        await call(served, "DELETE", "order", symbol="OAK", orderId=order_id)
+        for page, expected in (
+            ({"startTime": between_ms}, [*leg_ids, order_id]),
+            ({"startTime": between_ms, "limit": 2}, leg_ids),
+            ({"startTime": between_ms, "orderId": 10**12}, [*leg_ids, order_id]),
+            ({"endTime": now_ms(served) + 1, "orderId": 1, "limit": 1}, [order_id]),
+            ({"endTime": between_ms}, []),
+            ({}, [order_id, *leg_ids]),
+        ):
+            assert await found("allOrders", "orderId", symbol="OAK", **page) == expected
+        assert await found("allOrderList", "orderListId", startTime=between_ms) == [list_id]
+        assert await found("allOrderList", "orderListId", endTime=between_ms) == []
 
     play(scenario)
 

@@ -1,48 +1,48 @@
-"""The Binance and Alpaca APIs with and without their safeguards (docs/bots.md, Safeguards)."""
+"""Both dialects on a production venue and on a test venue (docs/bots.md, Safeguards).
+
+The results on a test venue are those of the services.
+"""
 
 import asyncio
+import json
+from contextlib import nullcontext
+from functools import partial
 from types import SimpleNamespace
 
 import msgspec
 import pytest
+from websockets.exceptions import ConnectionClosed, InvalidStatus
 
-from oms.config import SettingsError
-from oms.config.venue_kind import NO_SAFEGUARDS_FILE
-from oms.drill.stage import read_config
-from oms.local.new_venue import format_folder
+from oms.gateways.hooks import NO_HOOKS
 from oms.messages import admin_commands as ac
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, AlpacaTrader
 from tests.unit.gateways.binance_client import call, other_enters, send, user_stream
 from tests.unit.gateways.served_api import play
 from tests.unit.gateways.test_alpaca import ask
+from tests.unit.gateways.test_alpaca_account import fill, without_shares
 from tests.unit.gateways.test_binance_lists import OCO, OLD_OCO, OTO, OTOCO
 from tests.unit.gateways.test_binance_orders import LIMIT, MARKET
 from tests.unit.gateways.test_binance_requests import now_ms
+from tests.unit.gateways.test_binance_stream import connect, until
 from tests.unit.gateways.test_binance_trading_methods import OAK, client_of, hooks_in
+from tests.unit.gateways.test_short_collateral import with_10_000
+from tests.unit.gateways.traded_market import with_api_key
 
 REPLACE = LIMIT | {"cancelReplaceMode": "ALLOW_FAILURE", "cancelOrderId": 999}
 
 
-@pytest.fixture(params=[True, False], ids=["with safeguards", "without safeguards"])
+@pytest.fixture(params=[True, False], ids=["production venue", "test venue"])
 def is_safe(request):
     return request.param
 
 
 @pytest.fixture
 def hooks(tmp_path, is_safe):
-    if not is_safe:
-        (tmp_path / NO_SAFEGUARDS_FILE).touch()
-    return hooks_in(tmp_path)
+    return NO_HOOKS if is_safe else hooks_in(tmp_path)
 
 
 async def order_count(served):
     return len(await call(served, "GET", "allOrders", **OAK))
-
-
-def test_only_a_test_venue_can_turn_the_safeguards_off(tmp_path):
-    config = msgspec.structs.replace(read_config(None), bot_safeguards=False, test_venue=False)
-    with pytest.raises(SettingsError, match="bot_safeguards: the value false requires"):
-        format_folder(tmp_path / "real", config)
 
 
 def test_the_same_signed_request_enters_its_orders_again(hooks, is_safe):
@@ -144,6 +144,120 @@ def test_alpaca_rejects_a_possible_wash_trade(hooks, is_safe):
             answer = await bot.call("POST", "/orders", status, **sale | terms)
             assert status == 200 or answer["message"].startswith("potential wash trade detected")
             await bot.call("DELETE", "/orders", 207)
+
+    play(scenario, hooks=hooks)
+
+
+@pytest.mark.parametrize("is_safe", [False])
+def test_alpaca_rejects_a_fraction_outside_its_rules(hooks):
+    async def scenario(served):
+        async def rejection(**terms):
+            return (await bot.enter(**{"qty": 0.5} | terms, expect=422))["message"]
+
+        bot = await without_shares(served)
+        await bot.others_trade_at(100)
+        assert "must be DAY orders" in await rejection(time_in_force="gtc")
+        assert "must be simple orders" in await rejection(
+            order_class="oto", stop_loss={"stop_price": 90}
+        )
+        assert "whole number" in await rejection(type="trailing_stop", trail_price=1)
+        assert "cannot be sold short" in await rejection(side="sell")
+        assert "cannot be sold short" in await rejection(side="sell", qty=None, notional=200)
+        assert "2 decimal places" in await rejection(qty=None, notional=200.001)
+        assert "at least 1" in await rejection(qty=None, notional=0.99)
+        path = f"/orders/{(await bot.enter(qty=None, notional=200.01, limit_price=98))['id']}"
+        assert "cannot be replaced" in await bot.error("PATCH", path, limit_price=97)
+        path = f"/orders/{(await bot.enter(limit_price=98))['id']}"
+        assert "to a fraction" in await bot.error("PATCH", path, qty=0.5)
+        await bot.call("PATCH", path, qty=2, time_in_force="gtc")
+
+    play(scenario, hooks=hooks)
+
+
+def test_alpaca_checks_an_exit_against_the_market_and_the_position(hooks, is_safe):
+    async def scenario(served):
+        bot, status = await with_10_000(served), 200 if is_safe else 422
+        await bot.others_trade_at(100)
+        for side, limit, stop, expected in (
+            ("buy", 100.5, 100, status),
+            ("buy", 100.5, 99.99, 200),
+            ("sell", 99.5, 100, status),
+            ("sell", 99.5, 100.01, 200),
+        ):
+            legs = {"order_class": "oto", "stop_loss": {"stop_price": stop}}
+            await bot.enter(side, 1, limit, expect=expected, **legs)
+            await bot.call("DELETE", "/orders", 207)
+        exits = {"take_profit": {"limit_price": 98}, "stop_loss": {"stop_price": 103}}
+        await bot.enter("buy", 1, 98, order_class="oco", expect=status, **exits)
+        await bot.call("DELETE", "/orders", 207)
+        await fill(bot, "sell", 1, 100)
+        await bot.enter("buy", 1, 98, order_class="oco", **exits)
+
+    play(scenario, hooks=hooks)
+
+
+def test_alpaca_has_withdrawn_its_fields_about_day_trading(hooks, is_safe):
+    async def scenario(served):
+        bot = AlpacaTrader(served)
+        fields = await bot.get("/account") | await bot.get("/account/configurations")
+        names = "pattern_day_trader daytrade_count daytrading_buying_power dtbp_check pdt_check"
+        assert {name in fields for name in names.split()} == {is_safe}
+
+    play(scenario, hooks=hooks)
+
+
+def test_alpacas_market_data_has_its_empty_results_and_its_forms_of_time(hooks, is_safe):
+    async def scenario(served):
+        with_api_key(served).trade("OAK", "100", 1)
+        for kind, query in (("bars", "timeframe=1Min"), ("trades", "")):
+            empty = (await ask(served, "GET", f"/stocks/ELM/{kind}?{query}")).body
+            assert empty[kind] == ([] if is_safe else None)
+            several = (await ask(served, "GET", f"/stocks/{kind}?symbols=ELM&{query}")).body
+            assert several == {kind: {}, "next_page_token": None}
+        for path, status in (
+            ("ELM/trades/latest", 404),
+            ("OAK/bars?timeframe=5Month", 422),
+            ("OAK/bars?timeframe=6Month", 200),
+            ("OAK/trades?start=2026-01-02T09:30:00", 422),
+            ("OAK/trades?end=2036-01-02%2009:30:00Z", 422),
+            ("OAK/trades?start=2026-01-02T09:30:00.5-05:00&end=2036-01-02", 200),
+        ):
+            answer = await ask(served, "GET", f"/stocks/{path}")
+            assert answer.status == (200 if is_safe else status), path
+
+    play(scenario, hooks=hooks)
+
+
+def test_binances_sockets_have_their_own_methods_and_lowercase_symbols(hooks, is_safe):
+    async def scenario(served):
+        for path, method in (("ws", "time"), ("ws-api/v3", "LIST_SUBSCRIPTIONS")):
+            async with connect(served, path) as socket:
+                await socket.send(json.dumps({"id": 1, "method": method}))
+                assert ("result" in await until(socket, id=1)) == is_safe
+        with nullcontext() if is_safe else pytest.raises(InvalidStatus, match="403"):
+            await (await connect(served, "ws/OAK@trade")).close()
+
+    play(scenario, hooks=hooks)
+
+
+@pytest.mark.parametrize("is_safe", [False])
+def test_binance_ends_a_market_stream_at_the_sixth_request_in_a_second(hooks):
+    async def scenario(served):
+        async def request(socket, method="LIST_SUBSCRIPTIONS"):
+            await socket.send(json.dumps({"id": 1, "method": method}))
+            assert "result" in await until(socket, id=1)
+
+        stop_clocks(served)
+        clock = served.server._service.shared.clock
+        async with connect(served, "ws") as streams, connect(served, "ws-api/v3") as api:
+            for _ in range(2):
+                clock.monotonic_ns = partial(int, clock.monotonic_ns() + 1_000_000_000)
+                for _ in range(5):
+                    await request(streams)
+            for _ in range(6):
+                await request(api, "ping")
+            with pytest.raises(ConnectionClosed, match="1008"):
+                await request(streams)
 
     play(scenario, hooks=hooks)
 

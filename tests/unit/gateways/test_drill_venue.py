@@ -7,7 +7,6 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from oms.config.venue_kind import NO_SAFEGUARDS_FILE
 from oms.datadir import drill_mark
 from oms.gateways.api.candles import Interval
 from oms.gateways.api.computed_bars import ComputedPast
@@ -23,7 +22,6 @@ NEW_YORK = ZoneInfo("America/New_York")
 
 @pytest.fixture
 def hooks(tmp_path):
-    (tmp_path / NO_SAFEGUARDS_FILE).touch()
     return hooks_in(tmp_path)
 
 

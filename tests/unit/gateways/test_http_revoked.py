@@ -92,7 +92,7 @@ def test_a_channel_cannot_be_subscribed_again_without_the_permission() -> None:
 
 async def ask(socket: ws.ClientConnection, **request: object) -> str:
     await socket.send(json.dumps(request))
-    return await socket.recv()
+    return await socket.recv(decode=True)
 
 
 async def binance_account(api: ServedApi, key_id: str) -> ws.ClientConnection:

@@ -4,7 +4,6 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from oms.config.venue_kind import NO_SAFEGUARDS_FILE
 from oms.datadir import drill_mark, paper_mark
 from oms.datadir.paper_mark import PaperMark
 from oms.gateways.api import past_days
@@ -18,8 +17,7 @@ from oms.messages.enums import Phase
 from oms.timetable import paper_days
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, AlpacaTrader, column
 from tests.unit.gateways.served_api import order, play
-from tests.unit.gateways.test_account_facts import day_trades, round_trip
-from tests.unit.gateways.test_alpaca_account import charge_10_basis_points, fill, without_shares
+from tests.unit.gateways.test_alpaca_account import charge_10_basis_points, fill
 from tests.unit.gateways.test_alpaca_market import ask, get
 from tests.unit.gateways.test_binance_trading_methods import hooks_in
 from tests.unit.gateways.traded_market import with_api_key
@@ -73,7 +71,6 @@ def test_an_unknown_symbol_names_the_option_only_where_it_helps(tmp_path, kind):
             assert ("oms up --symbols" in message) == (kind == "test")
 
     if kind == "drill":
-        (tmp_path / NO_SAFEGUARDS_FILE).touch()
         drill_mark.write(tmp_path, drill_mark.DrillMark(0))
     play(scenario, **({} if kind == "production" else {"hooks": hooks_in(tmp_path)}))
 
@@ -151,22 +148,6 @@ def test_activities_have_new_yorks_date_and_only_the_first_deposit_has_a_loan(
 
     cash = 1_000_000_000  # The account starts with this amount.
     monkeypatch.setattr(paper_mark, "CREDIT", cash // 2)
-    monkeypatch.setattr(past_days, "FRESH_WITHIN_S", 0)
-    play(scenario)
-
-
-@pytest.mark.parametrize(("is_paper", "skipped", "count"), [(1, 3, 1), (1, 4, 0), (0, 4, 1)])
-def test_day_trades_age_while_the_venue_is_stopped(tmp_path, monkeypatch, is_paper, skipped, count):
-    async def scenario(served):
-        bot = await without_shares(served)
-        await round_trip(bot)
-        served.venue.link.events.trading_date += skipped  # The next day follows this date.
-        bot.market.new_day()
-        await bot.market.use_database(tmp_path)
-        if is_paper:
-            as_paper_venue(bot)
-        assert await day_trades(bot) == count
-
     monkeypatch.setattr(past_days, "FRESH_WITHIN_S", 0)
     play(scenario)
 

@@ -7,6 +7,7 @@ import sys
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from websockets.asyncio.client import connect
 
 from oms.admin.instruments import UNSIGNED
 from oms.gateways.api.identity import signed_text
@@ -238,6 +239,18 @@ def test_a_silent_websocket_is_ended_although_data_is_pending(monkeypatch):
         client.transport.pause_reading()
         await asyncio.wait_for(is_lost.wait(), 20)
         client.transport.abort()
+
+    play(scenario)
+
+
+@pytest.mark.parametrize(("path", "seconds"), [("binance/stream/ws", 60), ("alpaca/stream", 20)])
+def test_the_time_for_a_pong_is_that_of_the_service(path, seconds):
+    async def scenario(api):
+        async with connect(f"ws://127.0.0.1:{api.server.port}/{path}"):
+            connections = api.server._state.connections
+            (socket,) = (one for one in connections if isinstance(one, BatchingWebSocket))
+            socket.send_keepalive_ping()
+            assert round(socket.pong_timer.when() - socket.ping_sent_at) == seconds
 
     play(scenario)
 

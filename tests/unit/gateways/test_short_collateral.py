@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import astuple
 
 from oms.admin.limits_and_fees import set_collateral
-from oms.config.venue_kind import NO_SAFEGUARDS_FILE
+from oms.gateways.hooks import NO_HOOKS
 from oms.messages import admin_commands as ac
 from tests.unit.gateways import binance_client as binance
 from tests.unit.gateways.administered_api import play_administered
@@ -124,10 +124,7 @@ def test_long_positions_are_closed_first():
 
 
 @pytest.mark.parametrize("status", [200, 403])
-def test_only_a_venue_without_safeguards_rejects_reversals(status, tmp_path):
-    if status == 403:
-        (tmp_path / NO_SAFEGUARDS_FILE).touch()
-
+def test_only_a_test_venue_rejects_reversals(status, tmp_path):
     async def scenario(served):
         bot = await with_10_000(served)
         await bot.others_trade_at(100)
@@ -150,4 +147,4 @@ def test_only_a_venue_without_safeguards_rejects_reversals(status, tmp_path):
         await bot.call("PATCH", f"/orders/{stop['id']}", status, qty=11)
         await bot.call("DELETE", "/positions/OAK", status)
 
-    play(scenario, hooks=hooks_in(tmp_path))
+    play(scenario, hooks=hooks_in(tmp_path) if status == 403 else NO_HOOKS)
