@@ -13,7 +13,7 @@ import signal
 import subprocess
 import threading
 import warnings
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, Protocol
 
@@ -22,6 +22,7 @@ import pytest
 if TYPE_CHECKING:
     from oms.local.venue import LocalVenue
     from oms.testvenue.bots.launch import Launched
+    from oms.testvenue.bots.private_copy import PrivateCopy
 
 TIMEOUT_S: Final = 60.0
 _LINES_SHOWN: Final = 20
@@ -145,20 +146,28 @@ class Bot:
 class BotStarter(Protocol):
     """The type of the fixture `venue_bot`."""
 
-    def __call__(self, *command: str | Path, user: str = ..., cwd: str | Path | None = ...) -> Bot:
+    def __call__(
+        self,
+        *command: str | Path,
+        user: str = ...,
+        cwd: str | Path | None = ...,
+        share: Sequence[str | Path] = ...,
+    ) -> Bot:
         """Start a bot, without waiting for it.
 
         Args:
             *command: The program and its arguments.
             user: The user that the bot trades as. The default is GUEST.
             cwd: The bot's working directory. The default is that of the test.
+            share: The real files, directories and sockets that the bot may use, such as a file
+                that the test reads. The bot's other changes go to a private copy.
 
         Returns:
             The running `Bot`.
 
         Raises:
-            oms.errors.QuorateError: The user cannot have an API key, the program cannot be run, or
-                the system does not allow network namespaces.
+            oms.errors.QuorateError: The user cannot have an API key, the program cannot be run, a
+                shared path does not exist, or the system cannot isolate the bot.
         """
 
 
@@ -175,6 +184,9 @@ def venue_bot(
     key. When the test ends, the bots are killed and their keys are revoked, but their orders stay
     open until `venue.reset()`. If the test fails, its report shows the output of the bots.
 
+    A bot writes to a private copy of the files, which lasts for the test. A bot that starts after
+    another bot of its user has exited continues that bot's copy. Running bots share no copy.
+
     Yields:
         A `BotStarter`, which returns a `Bot`.
     """
@@ -183,13 +195,33 @@ def venue_bot(
     from oms.admin.samples import GUEST
     from oms.errors import QuorateError
     from oms.local.testvenue.bot_access import fix_access
-    from oms.manual import with_full_paths
     from oms.testvenue.bots import launch, launchers
+    from oms.testvenue.bots.private_copy import temporary_copy
 
     keys: dict[str, tuple[str, str]] = {}
     bots: list[tuple[str, Bot, Launched]] = []
+    latest: dict[PrivateCopy, tuple[str, list[str], Launched]] = {}  # A user, command and bot.
+    temporary = contextlib.ExitStack()
 
-    def start(*command: str | Path, user: str = GUEST, cwd: str | Path | None = None) -> Bot:
+    def free_copy(user: str, words: list[str]) -> "PrivateCopy":
+        """Prefer the copy of an exited bot with the same command, because this is its restart."""
+        is_other_command = {
+            copy: command != words
+            for copy, (owner, command, launched) in latest.items()
+            if owner == user and launched.process.poll() is not None
+        }
+        if is_other_command:
+            return min(is_other_command, key=is_other_command.__getitem__)
+        return temporary.enter_context(temporary_copy())
+
+    def start(
+        *command: str | Path,
+        user: str = GUEST,
+        cwd: str | Path | None = None,
+        share: Sequence[str | Path] = (),
+    ) -> Bot:
+        if isinstance(share, str | Path):
+            raise TypeError("share requires a list of paths")
         words = [str(word) for word in command]
         if not words:
             raise TypeError("venue_bot requires the bot's command line")
@@ -197,20 +229,19 @@ def venue_bot(
             added = venue.administrator.add_api_key(user)
             keys[user.upper()] = (added.key_id, added.secret)
         password = venue_logins.get(user.upper(), "")
+        access = fix_access(venue, user, password, tmp_path_factory.mktemp("fix"))
+        copy = free_copy(user.upper(), words)
         launched = launch.start(
             words,
             venue.addresses_of("http"),
             keys[user.upper()],
-            fix_access(venue, user, password, tmp_path_factory.mktemp("fix")),
+            access._replace(copy=copy, shared=[*access.shared, *map(Path, share)]),
             directory=None if cwd is None else Path(cwd),
             is_captured=True,
         )
         bot = Bot(launched)
         bots.append((shlex.join(words), bot, launched))
-        if launched.limitation:
-            request.node.add_report_section(
-                "call", "bot network", with_full_paths(launched.limitation)
-            )
+        latest[copy] = user.upper(), words, launched
         return bot
 
     yield start
@@ -220,6 +251,7 @@ def venue_bot(
             _show_warning(request, f"{command_line}: {launchers.NO_CONNECTION}")
         output = "\n".join([f"$ {command_line}", *bot.lines])
         request.node.add_report_section("teardown", "bot output", output)
+    temporary.close()
     for key_id, _ in keys.values():
         with contextlib.suppress(QuorateError):  # The test may have revoked the key.
             venue.administrator.revoke_api_key(key_id)

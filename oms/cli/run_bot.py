@@ -29,12 +29,23 @@ def run_bot(
         str, typer.Option("--as", metavar="USER", help="The user that the bot trades as.")
     ],
     data: Folder,
-) -> None:
+    share: Annotated[list[Path] | None, typer.Option(
+        metavar="PATH", exists=True, readable=False,
+        help="Let the bot change this real file or directory, or reach this socket."
+        " Repeatable.")] = None,
+    copy: Annotated[Path | None, typer.Option(
+        metavar="DIR",
+        help="The directory that keeps what the bot writes. The default is bots/USER in the data"
+        " directory.")] = None,
+) -> None:  # fmt: skip
     """Run a Binance, Alpaca or FIX bot against this venue only.
 
     The bot runs in a network namespace from which it can reach only the venue. There, the URLs of
-    Binance and Alpaca lead to the venue, and any API key trades as USER. If no namespace can be
-    created, the bot is not started. The command exits with the bot's exit code.
+    Binance and Alpaca lead to the venue, and any API key trades as USER. The command exits with
+    the bot's exit code.
+
+    The bot cannot change your files or reach your local sockets. It writes to a private copy, which
+    its next run continues. If the system does not allow this isolation, the bot is not started.
 
     A program also finds the venue's address and USER's key in the environment variables
     QUORATE_VENUE, QUORATE_KEY_ID and QUORATE_SECRET. A FIX program finds its gateway in
@@ -47,13 +58,17 @@ def run_bot(
     from oms.local.testvenue.bot_access import fix_access
     from oms.local.venue import LocalVenue
     from oms.testvenue.bots.launch import run
+    from oms.testvenue.bots.private_copy import kept_copy
 
     venue, key = LocalVenue.open(data), own_key(data, login)
     if paper_mark.read(data):
         print(paper_mark.NOTICE, file=sys.stderr)
-    with tempfile.TemporaryDirectory(prefix="quorate-fix-") as folder:
+    directory = copy or data / "bots" / login.upper()
+    with kept_copy(directory) as kept, tempfile.TemporaryDirectory(prefix="quorate-fix-") as folder:
         with contextlib.closing(venue):
             access = fix_access(venue, login, _password_of(data, login), Path(folder))
+        access = access._replace(copy=kept, shared=[*access.shared, *(share or ())])
+        print(f"the bot writes to a private copy in {directory / kept.files.name}", file=sys.stderr)
         sys.exit(run(command, venue.addresses_of("http"), key, access))
 
 

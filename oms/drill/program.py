@@ -78,8 +78,6 @@ class Program:
                 on_obstacle=self._note_obstacle,
             )
             unless_started.pop_all()
-        if self._launched.limitation:
-            self._note_obstacle("mounts", self._launched.limitation)
         self._threads = [
             threading.Thread(target=self._guarded, args=[work], daemon=True)
             for work in (self._forward, self._read_output, self._read_events)
@@ -150,6 +148,6 @@ class Program:
             raise InvalidArgument(
                 what="the program was not started",
                 why=f"cannot run {self._setup.command[0]!r}: {event.error}",
-                do="the command runs in a copy of --dir, so a relative path starts there",
+                do="the command runs in --dir, so a relative path starts there",
                 read=READ,
             )

@@ -1,5 +1,6 @@
-"""A bot changes no original file in a drill, and reaches no daemon that could start it."""
+"""A bot changes none of the user's files, and reaches none of the user's sockets or daemons."""
 
+import contextlib
 import os
 import socket
 import subprocess
@@ -9,26 +10,28 @@ from pathlib import Path
 
 import pytest
 
-from oms.drill.workspace import Workspace
-from oms.errors import InvalidArgument
-from oms.testvenue.bots import launch, launchers
+from oms.errors import InvalidArgument, InvalidConfiguration
+from oms.testvenue.bots import file_plan, launch, launchers
+from oms.testvenue.bots.private_copy import kept_copy, temporary_copy
 from tests.integration.test_run_bot import needs_namespaces
+from tests.support.restricted import restricted
 
 pytestmark = [pytest.mark.integration, needs_namespaces]
+needs_root = pytest.mark.skipif(os.getuid() != 0, reason="only root can give files away")
 
 NO_GATEWAY = [("127.0.0.1", 0)], ("", "")
-FILES = ("state", ".venv/bin/tool", "lib/node_modules/one")
-TWO_STARTS = """
+FILES = ("state", ".venv/bin/tool", "lib/node_modules/one", "data/trades")
+STARTS = """
 import sys
 from pathlib import Path
-from oms.drill.workspace import Workspace
 from oms.testvenue.bots import launch
-own, folder = map(Path, sys.argv[1:3])
-workspace = Workspace(own, [], can_mount=True)
-workspace.copy_to(folder / "program")
-access = launch.Access(temporary=folder, cover=workspace.cover(folder / "program"))
+from oms.testvenue.bots.private_copy import kept_copy
+own, kept = map(Path, sys.argv[1:3])
 for script in sys.argv[3:]:
-    launch.start(["sh", "-ec", script], [("127.0.0.1", 0)], ("", ""), access).forward()
+    with kept_copy(kept) as copy:
+        command, access = ["sh", "-ec", script], launch.Access(copy=copy)
+        bot = launch.start(command, [("127.0.0.1", 0)], ("", ""), access, directory=own)
+        assert bot.forward() == 0
 """
 
 
@@ -45,85 +48,150 @@ def contents(root):
     return {one: one.read_text() for one in root.rglob("*") if one.is_file()}
 
 
-def output_of(script, access=launch.HTTP_ONLY):
-    bot = launch.start(["sh", "-c", script], *NO_GATEWAY, access, is_captured=True)
+def output_of(script, access=launch.HTTP_ONLY, directory=None):
+    command = ["sh", "-c", script]
+    bot = launch.start(command, *NO_GATEWAY, access, directory=directory, is_captured=True)
     bot.forward()
     return bot.process.communicate()[0].decode()
 
 
-def test_an_ordinary_users_program_reaches_only_the_copy_by_any_path(own, tmp_path):
-    before, link, bound = contents(own), tmp_path / "link", tmp_path / "bound"
-    link.symlink_to(own)
-    bound.mkdir()
-    writes = f"for at in . '{own}' {link} {bound}; do echo new >> \"$at/state\"; done"
-    writes += "; touch added; echo new > .venv/bin/tool; rm -r lib/node_modules/one"
-    reads = "cat state .venv/bin/tool"
-    with_bind_mount = ["unshare", "-rm", "sh", "-ec", f"mount --bind '{own}' {bound}; \"$@\"", "sh"]
-    as_user = ["unshare", "--map-user=1000", "--map-group=1000"]
-    program = [sys.executable, "-c", TWO_STARTS, own, tmp_path / "scenario", writes, reads]
-    printed = subprocess.check_output([*with_bind_mount, *as_user, *program], text=True)
-    assert printed.split() == ["old", *["new"] * 5]
-    assert contents(own) == before
-
-
-def test_packages_are_read_only_without_overlays(own, tmp_path, monkeypatch):
-    text = (launch._HERE / "inside.py").read_text()
-    (tmp_path / "inside.py").write_text(text.replace(',userxattr"', ',unknown"'))
-    monkeypatch.setattr(launch, "_HERE", tmp_path)
-    workspace, copy = Workspace(own, [], can_mount=True), tmp_path / "scenario" / "program"
-    workspace.copy_to(copy)
-    access = launch.Access(cover=workspace.cover(copy))
-    assert output_of("cat .venv/bin/tool; rm .venv/bin/tool", access).startswith("old\nrm:")
-    assert (own / ".venv/bin/tool").read_text() == "old\n"
-
-
-def test_the_temporary_files_can_be_inside_the_directory(own):
-    script = 'echo new > state; grep -c BEGIN "$QUORATE_CA_FILE"'
-    program = [sys.executable, "-c", TWO_STARTS, own, own / "tmp" / "scenario", script]
-    assert int(subprocess.check_output(program)) > 0
-    assert (own / "state").read_text() == "old\n"
-
-
-def test_files_that_cannot_be_protected_are_announced_and_then_listed(own, tmp_path):
-    assert not Workspace(own, [], can_mount=True).limitation
+@pytest.mark.parametrize("mounted", ["../bound", "data"])  # A mount in `own` splits the directory.
+def test_an_ordinary_users_bot_continues_its_copy_and_changes_no_original(own, tmp_path, mounted):
+    (tmp_path / "bound").mkdir()
+    (tmp_path / "link").symlink_to(own)
     (tmp_path / "hard").hardlink_to(own / "state")
-    linked, unmounted = Workspace(own, [], can_mount=True), Workspace(own, [own / "report"])
-    assert "hard links" in linked.limitation
-    assert "absolute paths" in unmounted.limitation
-    assert linked.changed_files() == unmounted.changed_files() == []
-    for path in tmp_path / "hard", own / "added", own / "report":
-        path.write_text("changed")
-    (own / ".venv/bin/tool").unlink()
-    assert linked.changed_files() == [own / "state"]
-    assert unmounted.changed_files() == [own / ".venv/bin/tool", own / "added", own / "state"]
+    before, name = contents(tmp_path), f"quorate-test-{os.getpid()}"
+    added = [f"{place}/{name}" for place in (own, "/tmp", "/var/tmp", "/dev/shm", Path.home())]
+    writes = [f"echo added > '{path}'" for path in added]
+    writes += [f"echo new >> '{path}/state'" for path in (".", own, "../link")]
+    writes += ["echo new > ../hard", f"echo new > {mounted}/trades", "rm lib/node_modules/one"]
+    writes += ["echo new > .venv/bin/new; mv .venv/bin/new .venv/bin/tool"]
+    reads = ["ls lib/node_modules", f"cat state {mounted}/trades .venv/bin/tool"]
+    reads += [f"cat '{path}'" for path in added]
+    mount = f"cd '{own}'; mount --bind data {mounted}; cd -; \"$@\""
+    with tempfile.TemporaryDirectory() as kept:
+        program = [sys.executable, "-c", STARTS, own, kept, ";".join(writes), ";".join(reads)]
+        command = [
+            "unshare",
+            "-rm",
+            "sh",
+            "-ec",
+            mount,
+            "sh",
+            *restricted("ordinary-user", *program),
+        ]
+        printed = subprocess.check_output(command, text=True).partition("\n")[2]
+        assert Path(f"{kept}/files{own}/state").read_text() == "old\nnew\nnew\nnew\n"
+    assert printed.split() == ["old", *["new"] * 5, *["added"] * 5]
+    assert contents(tmp_path) == before
+    assert not any(map(os.path.lexists, added))
 
 
-@pytest.mark.parametrize(
-    ("variable", "value", "name"),
-    [
-        ("TMUX_TMPDIR", "{}", f"tmux-{os.getuid()}/default"),
-        ("TMUX", "{}/own,123,0", "own"),
-        ("SCREENDIR", "{}", "123.bot"),
-        ("HOME", "{}", ".pm2/rpc.sock"),
-        ("DOCKER_HOST", "unix://{}/engine", "engine"),
-        ("XDG_RUNTIME_DIR", "{}", "systemd/private"),
-    ],
-)
-def test_a_daemons_socket_is_hidden_and_other_sockets_are_not(variable, value, name, monkeypatch):
-    with (
-        tempfile.TemporaryDirectory() as directory,
-        socket.socket(socket.AF_UNIX) as daemon,
-        socket.socket(socket.AF_UNIX) as database,
-    ):
-        paths = Path(directory, name), Path(directory, "database", "socket")
-        for server, path in zip((daemon, database), paths, strict=True):
-            path.parent.mkdir(exist_ok=True)
-            server.bind(str(path))
+@needs_root
+@pytest.mark.parametrize("is_root", [True, False])
+def test_a_bot_writes_among_the_files_of_other_users_and_groups(own, tmp_path, is_root):
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as other:
+        database = Path(other, "bot", "database")
+        database.parent.mkdir()
+        database.write_text("old\n")
+        Path(other).chmod(0o755)
+        os.chown(other, 1234, 1234)  # The user's directory is in another's, as in /var/lib.
+        os.chown(own / "data", 1234, 1234)
+        os.chown(own / "state", 0, 1234)
+        before = contents(own) | contents(Path(other))
+        paths = f"{database} state data/added"
+        script = f"for path in {paths}; do echo new >> $path; done; cat {paths}"
+        program = [sys.executable, "-c", STARTS, own, tmp_path / "kept", script]
+        command = program if is_root else restricted("ordinary-user", *program)
+        printed = subprocess.check_output(command, text=True)
+        assert printed.split() == ["old", "new", "old", "new", "new"]
+        assert contents(own) | contents(Path(other)) == before
+
+
+def test_a_file_without_a_replica_is_read_only(own, monkeypatch):
+    mounts = file_plan.read_mounts() | {own / "data": "ext4"}
+    monkeypatch.setattr(file_plan, "read_mounts", lambda: mounts)
+    monkeypatch.setattr(file_plan, "REPLICA_BYTES_MAX", len("old\n"))
+    script = "echo new >> state; cat state"
+    assert output_of(script, directory=own) == "old\nnew\n"
+    monkeypatch.setattr(file_plan, "REPLICA_BYTES_MAX", len("old\n") - 1)
+    assert output_of(script, directory=own).endswith("Read-only file system\nold\n")
+
+
+def test_a_directory_without_an_overlay_is_never_the_original(own, tmp_path, monkeypatch):
+    mounts = file_plan.read_mounts() | {own / "data": "vfat"}
+    monkeypatch.setattr(file_plan, "read_mounts", lambda: mounts)
+    text = (launch._HERE / "inside.py").read_text()
+    refusal = "    work.mkdir()\n    if upper.endswith('/data'): raise OSError(22, '')\n"
+    (tmp_path / "inside.py").write_text(text.replace("    work.mkdir()\n", refusal))
+    monkeypatch.setattr(launch, "_HERE", tmp_path)
+    printed = output_of("ls data; echo new > data/trades", directory=own)
+    assert printed.endswith("data/trades: Read-only file system\n")
+    assert len(printed.splitlines()) == 1
+    with pytest.raises(InvalidConfiguration, match=r"cannot mount an overlay for .*/data"):
+        output_of("", directory=own / "data")
+    for shared in own / "data", own / "data/trades":
+        access = launch.Access(shared=[shared])
+        assert output_of("cat data/trades", access, directory=own) == "old\n"
+
+
+def test_only_the_shared_paths_change(own, tmp_path):
+    (tmp_path / "link").symlink_to(own / "data")
+    before, access = contents(own), launch.Access(shared=[own / "state", tmp_path / "link"])
+    script = "for path in state data/added .venv/bin/tool; do echo new > $path; done"
+    assert output_of(script, access, own) == ""
+    assert contents(own) == before | {own / "state": "new\n", own / "data/added": "new\n"}
+    with pytest.raises(InvalidArgument, match=r"cannot share .*missing: No such file"):
+        output_of("", launch.Access(shared=[own / "missing"]))
+
+
+CONNECTS = """
+import socket, sys
+own = socket.socket(socket.AF_UNIX)
+own.bind("own")
+own.listen()
+for address in ["own", *sys.argv[1:]]:
+    print(not socket.socket(socket.AF_UNIX).connect_ex(address.replace("@", "\\0")))
+"""
+
+
+@pytest.mark.parametrize("is_split", [False, True])
+def test_a_bot_reaches_only_its_own_and_the_shared_sockets(monkeypatch, is_split):
+    with contextlib.ExitStack() as stack:
+        folders = [
+            stack.enter_context(tempfile.TemporaryDirectory(dir=parent))
+            for parent in ("/tmp", "/var/tmp", "/dev/shm")
+        ]
+        if is_split:
+            mounts = file_plan.read_mounts() | {Path(one, "mount"): "ext4" for one in folders}
+            monkeypatch.setattr(file_plan, "read_mounts", lambda: mounts)
+        shared = f"{folders[0]}/shared"
+        addresses = [shared, f"@{shared}", *(f"{one}/database" for one in folders)]
+        for address in addresses:
+            server = stack.enter_context(socket.socket(socket.AF_UNIX))
+            server.bind(address.replace("@", "\0"))
             server.listen()
-        monkeypatch.setenv(variable, value.format(directory))
-        code = "import socket, sys; print(not socket.socket(1).connect_ex(sys.argv[1]))"
-        script = "; ".join(f"{sys.executable} -IS -c '{code}' {path}" for path in paths)
-        assert output_of(script).split() == ["False", "True"]
+        script = f"{sys.executable} -IS -c '{CONNECTS}' {' '.join(addresses)}"
+        printed = output_of(script, launch.Access(shared=[Path(shared)]), Path(folders[0]))
+        assert printed.split() == ["True", "True", *["False"] * 4]
+
+
+def test_a_kept_copy_has_one_bot_and_no_other_files(own, tmp_path):
+    with kept_copy(tmp_path / "kept"), pytest.raises(InvalidArgument, match="another running bot"):
+        kept_copy(tmp_path / "kept").__enter__()
+    with pytest.raises(InvalidArgument, match="contains other files"):
+        kept_copy(own).__enter__()
+
+
+def test_a_copy_is_not_stored_on_a_containers_overlay(tmp_path, monkeypatch):
+    mounts = file_plan.read_mounts() | {tmp_path: "overlay"}
+    monkeypatch.setattr(file_plan, "read_mounts", lambda: mounts)
+    with temporary_copy(tmp_path) as copy:
+        assert copy.directory.parent == Path("/dev/shm").resolve()
+        script = "echo new > state; cat state"
+        assert output_of(script, launch.Access(copy=copy), tmp_path) == "new\n"
+    with pytest.raises(InvalidArgument, match="--copy"):
+        kept_copy(tmp_path / "kept").__enter__()
 
 
 @pytest.mark.parametrize(

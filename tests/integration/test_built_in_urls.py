@@ -21,7 +21,6 @@ from oms.drill.options import Options
 from oms.drill.report import terminal
 from oms.drill.stage import Stage, read_config, started_venue
 from oms.drill.verdict.record import Promises
-from oms.drill.workspace import Workspace
 from oms.runtime.children import module_command
 from tests.integration.test_run_bot import needs_namespaces
 from tests.support.fix_engine import fetched
@@ -103,7 +102,6 @@ def run_bot(mode, venue, venue_admin, program, temporary):
         env=os.environ | {"TMPDIR": str(temporary)}, capture_output=True, text=True, check=False,
     )  # fmt: skip
     venue_admin("user", "api-key", "remove", key_id)
-    assert done.returncode == 0, done.stderr
     assert not list(temporary.iterdir())
     return done
 
@@ -114,21 +112,16 @@ print(os.getuid(), int(open("/proc/self/status").read().split("CapEff:")[1].spli
 print(urllib.request.urlopen("https://api.binance.com/api/v3/ping").status)
 """
     done = run_bot("ordinary-user", venue, venue_admin, program, tmp_path)
-    assert (done.stdout.split(), done.stderr) == ([str(ORDINARY_ID), "0", "200"], "")
+    notice = f"the bot writes to a private copy in {venue.folder.path}/bots/GUEST/files\n"
+    assert (done.returncode, done.stderr) == (0, notice)
+    assert done.stdout.split() == [str(ORDINARY_ID), "0", "200"]
 
 
-def test_without_mounts_a_bot_is_isolated_and_can_use_the_base_urls(venue, venue_admin, tmp_path):
-    program = """
-print("QUORATE_CA_FILE" in os.environ)
-print(urllib.request.urlopen(f"http://{os.environ['QUORATE_VENUE']}/binance/api/v3/ping").status)
-"""
-    done = run_bot("no-mounts", venue, venue_admin, program, tmp_path)
-    assert done.stdout.split() == ["False", "200"]
-    assert done.stderr.startswith(
-        "warning: the exchanges' own URLs do not work on this system (cannot mount /: Operation not"
-        " permitted). The program is still isolated from the network, but the sockets of daemons"
-        " such as tmux and Docker are not hidden. It can use the base URLs"
-    )
+def test_without_mounts_a_bot_is_not_started(venue, venue_admin, tmp_path):
+    done = run_bot("no-mounts", venue, venue_admin, "print('started')", tmp_path)
+    assert (done.returncode, done.stdout) == (1, "")
+    assert "cannot mount /: Operation not permitted" in done.stderr
+    assert "`unshare -rnm true` must succeed" in done.stderr
 
 
 @pytest.fixture(scope="module")
@@ -141,8 +134,10 @@ def drill_of():
         def prepare(*command):
             while keys:
                 venue.administrator.revoke_api_key(keys.pop())
-            options = Options(list(map(str, command)), Promises(), "", settle_s=0.5)
-            stage = Stage(venue, config, options, Workspace(BUYERS, []), lambda: False)
+            options = Options(
+                list(map(str, command)), Promises(), "", settle_s=0.5, directory=BUYERS
+            )
+            stage = Stage(venue, config, options, lambda: False)
             keys.append(stage.key.key_id)
             return Drill(stage)
 
@@ -216,8 +211,8 @@ def test_an_inconclusive_drill_names_the_obstacles_first(drill_of):
     assert name == "the name prices.invalid does not resolve"
 
 
-def drill_command(*program):
-    return [*OMS, "drill", "--only", "lost-response", "--dir", BUYERS, "--", *program]
+def drill_command(*program, options=()):
+    return [*OMS, "drill", "--only", "lost-response", "--dir", BUYERS, *options, "--", *program]
 
 
 def test_a_whole_drill_needs_no_privilege(tmp_path):
@@ -227,18 +222,18 @@ def test_a_whole_drill_needs_no_privilege(tmp_path):
     assert report["scenarios"][1]["findings"][0]["rule"] == "duplicate-order"
 
 
-def test_a_whole_drill_without_mounts_says_what_works(tmp_path):
+def test_a_whole_drill_without_mounts_is_refused(tmp_path):
     command = restricted("no-mounts", *drill_command(sys.executable, "-c", ISOLATED))
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
-    assert done.returncode == 3
-    assert done.stdout.startswith("Warning: the exchanges' own URLs do not work on this system")
-    assert "OBSTACLE the exchanges' own URLs" in done.stdout.split("baseline:\n")[1].split("\n")[0]
+    assert (done.returncode, done.stdout) == (3, "")
+    assert "`unshare -rnm true` must succeed" in done.stderr
 
 
 def test_a_whole_drill_that_is_killed_leaves_the_host_unchanged(tmp_path):
     before, note = host_state(), tmp_path / "note"
     program = f'echo "$QUORATE_CA_FILE" > {note}.new; mv {note}.new {note}; exec sleep 600'
-    with subprocess.Popen(drill_command("sh", "-c", program), cwd=tmp_path) as drill:
+    command = drill_command("sh", "-c", program, options=["--share", tmp_path])
+    with subprocess.Popen(command, cwd=tmp_path) as drill:
         while not note.exists():
             assert drill.poll() is None
             time.sleep(0.05)

@@ -19,7 +19,6 @@ from oms.drill.scenarios import SCENARIOS
 from oms.drill.stage import Stage, read_config, started_venue
 from oms.drill.verdict.positions import Positions
 from oms.drill.verdict.record import Promises
-from oms.drill.workspace import Workspace
 from oms.errors import InvalidArgument
 from oms.runtime.children import module_command
 from tests.integration.test_run_bot import needs_namespaces
@@ -65,11 +64,11 @@ def test_the_example_fails_as_the_manual_and_the_readme_show(tmp_path):
 
 @pytest.mark.parametrize(("sent", "exit_code"), [(signal.SIGINT, 3), (signal.SIGKILL, -9)])
 def test_an_ended_drill_leaves_no_process_of_a_stubborn_program(tmp_path, sent, exit_code):
-    started, directory = tmp_path / "started", tmp_path / "program"
-    directory.mkdir()  # The drill would keep the program from writing the marker in here.
+    started = tmp_path / "started"
     program = f"trap '' INT TERM HUP; (setsid sleep 600 &); touch {started}; exec yes"
-    command = [*OMS, "drill", "--only", "halt", "--probe", "sleep 600", "--", "sh", "-c", program]
-    with subprocess.Popen(command, cwd=directory) as drill:
+    options = ["--only", "halt", "--probe", "sleep 600", "--share", "."]
+    command = [*OMS, "drill", *options, "--", "sh", "-c", program]
+    with subprocess.Popen(command, cwd=tmp_path) as drill:
         while not started.exists():
             assert drill.poll() is None
             time.sleep(0.05)
@@ -99,10 +98,8 @@ def drill_of():
             while keys:
                 venue.administrator.revoke_api_key(keys.pop())
             promises = Promises(has_probe=bool(probe), **promised)
-            options = Options(command, promises, probe, settle_s=settle_s)
-            stage = Stage(
-                venue, config, options, Workspace(directory, [], can_mount=True), lambda: False
-            )
+            options = Options(command, promises, probe, settle_s=settle_s, directory=directory)
+            stage = Stage(venue, config, options, lambda: False)
             keys.append(stage.key.key_id)
             return Drill(stage)
 
@@ -340,6 +337,17 @@ def test_a_program_that_does_not_trade_is_inconclusive_and_its_output_is_shown(d
     assert report.reason.endswith("accepted no order before the program exited with code 4)")
     [baseline] = report.scenarios
     assert "no config for ***" in [entry.text for entry in baseline.story]
+
+
+def test_each_run_starts_from_the_users_unchanged_files(drill_of, tmp_path):
+    records = tmp_path / "records"
+    records.write_text("live")
+    program = f"printf +drill >> {records}; cat {records}; echo"
+    drill = drill_of(BOTS, "sh", "-c", program)
+    for _ in range(2):
+        drill.play_all([])
+    assert [one.run.output[0].text for one in drill.scenarios] == ["live+drill"] * 2
+    assert records.read_text() == "live"
 
 
 def test_a_command_that_cannot_run_is_an_error(drill_of):

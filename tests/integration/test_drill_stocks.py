@@ -13,35 +13,34 @@ from oms.drill.scenarios import SCENARIOS
 from oms.drill.stage import Stage, read_config, started_venue
 from oms.drill.verdict.positions import Positions
 from oms.drill.verdict.record import Promises
-from oms.drill.workspace import Workspace
 from tests.integration.test_drill import BOTS, EXAMPLES, FILE_PROBE
 from tests.integration.test_run_bot import needs_namespaces
 
 pytestmark = [pytest.mark.integration, needs_namespaces, pytest.mark.timeout(600)]
 
 
-def staged(directory, node_count):
+def staged(node_count):
     config, options = read_config(STOCKS_CONFIG), Options(has_stocks=True)
     with started_venue(
         config, node_count=node_count, past_hours=0, is_interrupted=lambda: False, has_stocks=True
     ) as venue:
-        yield Stage(venue, config, options, Workspace(directory, []), lambda: False)
+        yield Stage(venue, config, options, lambda: False)
 
 
 @pytest.fixture(scope="module")
 def stage():
-    yield from staged(BOTS, 1)
+    yield from staged(1)
 
 
 @pytest.fixture
 def cluster():
-    yield from staged(EXAMPLES, 3)
+    yield from staged(3)
 
 
 def baseline_of(stage, program):
     """Return the record of a program's baseline, and the report of a drill without a scenario."""
     command = (sys.executable, str(BOTS / "stock_bots.py"), program)
-    stage.options = Options(command, settle_s=60, has_stocks=True)
+    stage.options = Options(command, settle_s=60, directory=BOTS, has_stocks=True)
     drill = Drill(stage)
     report = drill.report(drill.play_all([]))
     run = drill.scenarios[0].run
@@ -85,7 +84,7 @@ def test_a_stock_beyond_the_limit_is_an_obstacle(cluster):
 def test_the_corrected_example_passes_a_full_drill(cluster):
     promises = Promises({"SPY": (Decimal(0), Decimal(10))}, has_probe=True)
     command = (sys.executable, "corrected_stock_bot.py")
-    cluster.options = Options(command, promises, FILE_PROBE, has_stocks=True)
+    cluster.options = Options(command, promises, FILE_PROBE, directory=EXAMPLES, has_stocks=True)
     drill = Drill(cluster)
     assert drill.play_all(list(SCENARIOS)) == ("passed", "")
     assert {one.verdict for one in drill.scenarios} == {"passed", "not-exercised"}

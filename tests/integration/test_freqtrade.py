@@ -47,7 +47,8 @@ def venue(tmp_path):
 def test_a_crash_triggers_the_stop_loss_on_the_exchange(python, venue, venue_bot, tmp_path):
     options = ["--config", FILES / "config.json", "--userdir", tmp_path, "--no-color"]
     options += ["--strategy", "BuyOnce", "--strategy-path", FILES]
-    bot = venue_bot(python, "-B", "-m", "freqtrade", "trade", *options, user="BOT", cwd=tmp_path)
+    command = [python, "-B", "-m", "freqtrade", "trade", *options]
+    bot = venue_bot(*command, user="BOT", cwd=tmp_path, share=[tmp_path])
     bot.wait_for("stoploss limit order added for BTC/USDT", timeout=300)
     venue.paths.start("BTCUSDT", "down 15% in 10s").wait()
     bot.wait_for("exit_fill")

@@ -45,12 +45,11 @@ except ConnectionRefusedError:
 
 
 def can_have_networks() -> bool:
-    inside = "from oms.testvenue.bots.inside import leave_network; leave_network()"
-    return not subprocess.call([sys.executable, "-c", inside], stderr=subprocess.DEVNULL)
+    return not subprocess.call("unshare -rnm true", shell=True, stderr=subprocess.DEVNULL)
 
 
 needs_namespaces = pytest.mark.skipif(
-    not can_have_networks(), reason="this system gives users no network namespaces"
+    not can_have_networks(), reason="this system gives users no namespaces"
 )
 
 
@@ -68,6 +67,39 @@ def test_a_bot_finds_the_venue_and_nobody_else(venue, tmp_path) -> None:
         assert '{"serverTime":' in done.stdout
         with pytest.raises(BlockingIOError):
             live.accept()
+
+
+@needs_namespaces
+def test_a_bots_files_are_kept_with_the_venue(venue, venue_admin, tmp_path) -> None:
+    for name in "trades", "log":
+        (tmp_path / name).write_text("live\n")
+    run = [sys.executable, "-m", "oms.cli.main", "run-bot", "--data", venue.folder.path]
+    bot = ["--as", "guest", "--share", "log", "--", "sh", "-c", "echo paper | tee -a ~/trades log"]
+    env = os.environ | {"HOME": str(tmp_path)}
+    for _ in range(2):
+        done = subprocess.run([*run, *bot], env=env, cwd=tmp_path, capture_output=True, check=True)
+    venue_admin("user", "api-key", "remove", own_key(venue.folder.path, GUEST)[0])
+    kept = venue.folder.path / "bots/GUEST/files"
+    assert f"the bot writes to a private copy in {kept}\n" in done.stderr.decode()
+    assert (tmp_path / "trades").read_text() == "live\n"
+    for path in tmp_path / "log", kept / tmp_path.relative_to("/") / "trades":
+        assert path.read_text() == "live\npaper\npaper\n"
+
+
+@needs_namespaces
+def test_a_restarted_bot_of_the_fixture_continues_its_own_copy(venue_bot, tmp_path) -> None:
+    def start(name, **options):
+        script = f"printf {name} >> state; echo state $(cat state); exec sleep 600"
+        bot = venue_bot("sh", "-c", script, cwd=tmp_path, **options)
+        return bot, bot.wait_for("state").split()[1]
+
+    bots, states = zip(start("a"), start("b"), strict=True)
+    for bot in bots:
+        bot.kill()
+    assert [*states, start("b")[1], start("c")[1]] == ["a", "b", "bb", "ac"]
+    assert not (tmp_path / "state").exists()
+    start("d", share=[tmp_path])
+    assert (tmp_path / "state").read_text() == "d"
 
 
 def becomes(venue, status: int, key_id: str, secret: str) -> bytes:

@@ -53,7 +53,6 @@ _REMEDIES: Final = {
     " keys).",
     "name": "Only the names of Binance and Alpaca exist in a drill. Turn off the program's other"
     " services, such as notifications and price sources.",
-    "mounts": "Give the program the base URLs, or run the drill on a system that allows mounts.",
     "exit": "Read the program's output. The command must start the program itself.",
 }
 _REMEDIES_WITH_STOCKS: Final = _REMEDIES | {

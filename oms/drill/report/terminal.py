@@ -24,16 +24,6 @@ def clear_waiting() -> None:
         print(_ERASE_LINE, end="", flush=True)
 
 
-def show_limitation(text: str) -> None:
-    print(with_full_paths(textwrap.fill(f"Warning: {text}", _WIDTH)), flush=True)
-
-
-def show_changed_files(paths: list[Path]) -> None:
-    if paths:
-        clear_waiting()
-        print("Warning: these files have changed during the drill:", *paths, sep="\n  ", flush=True)
-
-
 def show_listed(symbols: list[str]) -> None:
     """A misspelled ticker trades like any other, so the user must see the list."""
     if symbols:

@@ -47,4 +47,4 @@ def fix_access(
         variables["QUORATE_FIX_PASSWORD"] = password
         variables["QUORATE_FIX_SETTINGS"] = str(login.settings)
     ports = {address[1]: [address] for address in venue.addresses_of("fix-md")}
-    return Access(ports | {port: gateways}, variables)
+    return Access(ports | {port: gateways}, variables, shared=[folder])

@@ -1,7 +1,7 @@
 """Runs a trading bot that can reach the venue and nothing else.
 
-Called by `oms run-bot`, `oms drill` and the fixture `venue_bot`. The bot runs in a network
-namespace (`inside.py`), and its connections to the venue's ports there are forwarded to gateways.
+Called by `oms run-bot`, `oms drill` and the fixture `venue_bot`. The bot has its own network and
+a private copy of the files (`inside.py`). Its connections to the venue's ports lead to gateways.
 `exchanges` serves the exchanges' own names there, and `hook/sitecustomize.py` redirects the SDKs of
 a Python program.
 """
@@ -23,14 +23,15 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from oms.errors import InvalidArgument, InvalidConfiguration
-from oms.manual import with_full_paths
-from oms.testvenue.bots import launchers
+from oms.testvenue.bots import launchers, private_copy
 from oms.testvenue.bots.exchanges import names
 from oms.testvenue.bots.exchanges.authority import create_certificates
 from oms.testvenue.bots.exchanges.credentials import Key
 from oms.testvenue.bots.exchanges.front import Front, OnObstacle
 from oms.testvenue.bots.exchanges.system_files import write_overlay
 from oms.testvenue.bots.exchanges.tls import server_context
+from oms.testvenue.bots.file_plan import FilePlan, mappable_ids, plan_files
+from oms.testvenue.bots.private_copy import PrivateCopy, shared_paths, temporary_copy
 from oms.testvenue.faults.anonymous import source_address
 
 _HERE: Final = Path(__file__).parent
@@ -44,14 +45,6 @@ Relay = Callable[[Connection, Connection], Awaitable[None]]  # The bot's end is 
 _SIGNAL_EXIT_BASE: Final = 128
 
 
-class Cover(NamedTuple):
-    """Mounts that put a copy in place of a directory. The bot does not start without them."""
-
-    layers: Sequence[tuple[str, str, str]]  # An original, the directory for changes, and its path.
-    mounts: Sequence[tuple[str, str]]  # A source, and the path that it covers.
-    working_directory: str
-
-
 class Access(NamedTuple):
     """What a bot can reach besides the HTTP gateway, and how it finds that."""
 
@@ -59,21 +52,27 @@ class Access(NamedTuple):
     variables: Mapping[str, str] = {}
     http_port: int = 0  # The default is the port of the first HTTP gateway.
     temporary: Path | None = None  # The parent of the launcher's files, if not the system's.
-    cover: Cover | None = None
+    copy: PrivateCopy | None = None  # By default, the bot's changes are discarded at its exit.
+    shared: Sequence[Path] = ()  # The bot uses the originals of these paths.
 
 
 HTTP_ONLY: Final = Access()
 
 
 class _Plan(NamedTuple):
-    """What `inside.py` sets up. All fields but the first apply only if the system allows mounts."""
+    """What `inside.py` sets up."""
 
-    ports: Sequence[int]
-    mounts: Mapping[str, str]
-    variables: Mapping[str, str]
+    id_maps: Sequence[str]  # The contents of `uid_map` and `gid_map`.
+    addresses: Sequence[Address]
+    files: FilePlan
+    changes: str  # The upper directories of the overlays are below this one.
+    work: str
+    is_durable: bool
+    scratch: str  # An empty directory, in which the new root is assembled.
+    shared: Sequence[str]
     hidden: Sequence[str]
-    cover: Cover | None
-    tls_addresses: Sequence[Address] = names.TLS_ADDRESSES
+    mounts: Mapping[str, str]  # The file that covers each path.
+    directory: str
 
 
 class Launched(NamedTuple):
@@ -84,8 +83,7 @@ class Launched(NamedTuple):
     key_id: str
     front: Front | None = None
     gateways: Sequence[Address] = ()  # The HTTP gateways, to which the front leads.
-    folder: Path | None = None  # It is removed when the bot has exited.
-    limitation: str = ""  # Without a front, this tells the user why, and what still works.
+    cleanup: contextlib.ExitStack | None = None  # It removes the launcher's files after the exit.
     connected: threading.Event | None = None  # The bot's first connection sets it.
 
     @property
@@ -106,8 +104,8 @@ class Launched(NamedTuple):
 
         # `async with` on a server would wait for connections that the bot has left open.
         with contextlib.ExitStack() as servers:
-            if self.folder is not None:
-                servers.callback(shutil.rmtree, self.folder, ignore_errors=True)
+            if self.cleanup is not None:
+                servers.push(self.cleanup)
             for listener, gateways in self.listeners.items():
                 accept = partial(connect, gateways)
                 servers.callback((await asyncio.start_server(accept, sock=listener)).close)
@@ -124,8 +122,6 @@ def run(
 ) -> int:
     """Run a bot in the foreground, and return its exit code. Raises: QuorateError."""
     bot = start(command, gateways, key, access)
-    if bot.limitation:
-        sys.stderr.write(f"warning: {with_full_paths(bot.limitation)}\n")
     signal.signal(signal.SIGINT, lambda *_: None)  # The terminal also sends it to the bot.
     signal.signal(signal.SIGTERM, lambda *_: bot.process.terminate())
     return_code = bot.forward()
@@ -134,11 +130,12 @@ def run(
     return shell_exit_code(return_code)
 
 
-def check_isolation() -> str:
-    """Start an empty program as a bot, and return its `limitation`. Raises: QuorateError."""
-    bot = start([sys.executable, "-I", "-S", "-c", ""], [("127.0.0.1", 0)], ("", ""))
-    bot.forward()
-    return bot.limitation
+def check_isolation(directory: Path, shared: Sequence[Path]) -> None:
+    """Start an empty program as a bot. Raises: QuorateError."""
+    access = Access(shared=shared)
+    start(
+        ["/bin/sh", "-c", ""], [("127.0.0.1", 0)], ("", ""), access, directory=directory
+    ).forward()
 
 
 def shell_exit_code(return_code: int) -> int:
@@ -157,7 +154,7 @@ def start(
     descriptors: Sequence[int] = (),
     on_obstacle: OnObstacle | None = None,
 ) -> Launched:
-    """Start a bot in its own network namespace. Raises: QuorateError.
+    """Start a bot in its own network, with a private copy of the files. Raises: QuorateError.
 
     `key` is the ID and the secret of an API key. A captured bot leads its own process group, reads
     no input, and writes its output and its errors to one pipe. The bot inherits `descriptors`.
@@ -186,43 +183,70 @@ def start(
         context = server_context(certificates.server_pem, folder)
         mounts, variables = write_overlay(folder, certificates, environment)
         mounts = {**mounts, **launchers.write_stand_ins(folder / "bin", environment)}
+        environment |= variables
         environment["PATH"] = os.pathsep.join([str(folder / "bin"), *os.get_exec_path(environment)])
-        hidden = launchers.hidden_paths(environment)
-        plan = _Plan(list(ports), mounts, variables, hidden, access.cover)
+        addresses = [*(("127.0.0.1", one) for one in ports), *names.TLS_ADDRESSES]
+        plan = _plan(addresses, mounts, access, directory or Path(), folder, unless_started)
         plan_file = folder / "plan.json"  # Other users could read it on a command line.
         plan_file.write_text(json.dumps(plan._asdict()), encoding="ascii")
-        process, sockets, message = _spawn(
-            command, plan_file, environment, directory, descriptors, is_captured=is_captured
+        process, sockets = _spawn(
+            command, plan_file, environment, descriptors, is_captured=is_captured
         )
-        unless_started.pop_all()
+        cleanup = unless_started.pop_all()
     listeners = dict(zip(sockets, ports.values(), strict=False))
-    bot = Launched(
-        process, listeners, key[0], gateways=gateways, folder=folder, connected=threading.Event()
-    )
-    if len(sockets) == len(ports):
-        return bot._replace(limitation=_without_names(message))
     *tls_listeners, resolver = sockets[len(ports) :]
-    return bot._replace(front=Front(resolver, tls_listeners, context, Key(*key), on_obstacle))
+    front = Front(resolver, tls_listeners, context, Key(*key), on_obstacle)
+    return Launched(process, listeners, key[0], front, gateways, cleanup, threading.Event())
+
+
+def _plan(
+    addresses: Sequence[Address],
+    mounts: Mapping[str, str],
+    access: Access,
+    directory: Path,
+    folder: Path,
+    cleanup: contextlib.ExitStack,
+) -> _Plan:
+    """Create the directories for the bot's view of the files. Raises: InvalidArgument."""
+    copy = access.copy or cleanup.enter_context(temporary_copy(access.temporary))
+    for path in copy.files, copy.work, folder / "scratch":
+        path.mkdir(mode=0o700, exist_ok=True)
+    work = tempfile.mkdtemp(dir=copy.work)
+    cleanup.callback(shutil.rmtree, work, ignore_errors=True)
+    ids, directory = mappable_ids(), directory.resolve(strict=True)
+    shared = shared_paths(access.shared)
+    home = Path(os.path.expanduser("~")).resolve()  # noqa: PTH111 - a user may have no home
+    return _Plan(
+        id_maps=["".join(f"{one.start} {one.start} {len(one)}\n" for one in kind) for kind in ids],
+        addresses=addresses,
+        files=plan_files(ids, directory=directory, home=home, launcher_files=folder, shared=shared),
+        changes=str(copy.files),
+        work=work,
+        is_durable=copy.is_durable,
+        scratch=str(folder / "scratch"),
+        shared=shared,
+        hidden=[str(copy.files), str(copy.work)],
+        mounts=mounts,
+        directory=str(directory),
+    )
 
 
 def _spawn(
     command: Sequence[str],
     plan_file: Path,
     environment: Mapping[str, str],
-    directory: Path | None,
     descriptors: Sequence[int],
     *,
     is_captured: bool,
-) -> tuple[subprocess.Popen[bytes], list[socket.socket], str]:
-    """Return the process, and the sockets and the message of `inside.py`. Raises: QuorateError."""
+) -> tuple[subprocess.Popen[bytes], list[socket.socket]]:
+    """Return the process, and the sockets of `inside.py`. Raises: QuorateError."""
     here, there = socket.socketpair()
     with here:
         with there:
-            first = [sys.executable, "-I", str(_HERE / "inside.py"), str(there.fileno())]
+            first = [sys.executable, "-I", "-S", str(_HERE / "inside.py"), str(there.fileno())]
             process = subprocess.Popen(  # noqa: S603 - the user's own program
                 [*first, str(plan_file), *command],
                 env=environment,
-                cwd=directory,
                 pass_fds=[there.fileno(), *descriptors],
                 stdin=subprocess.DEVNULL if is_captured else None,
                 stdout=subprocess.PIPE if is_captured else None,
@@ -233,22 +257,16 @@ def _spawn(
         # The second message is empty if the program has started.
         failure = here.recv(_MESSAGE_BYTES_MAX) if received else message
     if received and not failure:
-        return process, [socket.socket(fileno=one) for one in received], message.decode()
+        return process, [socket.socket(fileno=one) for one in received]
     process.communicate()
     for descriptor in received:
         os.close(descriptor)
-    if received:  # The namespace exists, so the command itself could not be executed.
-        raise _not_executable(command[0], failure.decode())
-    raise _no_isolation(failure.decode() or "the process exited before its network was set up")
-
-
-def _without_names(reason: str) -> str:
-    return (
-        f"the exchanges' own URLs do not work on this system ({reason}). The program is still"
-        " isolated from the network, but the sockets of daemons such as tmux and Docker are not"
-        " hidden. It can use the base URLs, FIX or a redirected Python SDK"
-        " (docs/bots.md, Systems that do not allow mounts)."
-    )
+    step, _, reason = failure.decode(errors="replace").partition(":")
+    if step == "command":
+        raise _not_executable(command[0], reason)
+    if step == "files":
+        raise _no_private_copy(reason)
+    raise _no_isolation(reason or "the process exited before its isolation was set up")
 
 
 def _not_executable(program: str, reason: str) -> InvalidArgument:
@@ -264,8 +282,18 @@ def _no_isolation(reason: str) -> InvalidConfiguration:
     return InvalidConfiguration(
         what="the bot was not started",
         why=reason,
-        do="enable unprivileged user and network namespaces; `unshare -rn true` must succeed",
+        do="allow unprivileged namespaces and mounts; `unshare -rnm true` must succeed",
         read=_READ,
+    )
+
+
+def _no_private_copy(reason: str) -> InvalidConfiguration:
+    return InvalidConfiguration(
+        what="the bot was not started, because it cannot get a private copy of the files",
+        why=reason,
+        do="use Linux 5.13 or later with overlayfs; move a directory that cannot have an overlay to"
+        " a file system such as ext4, or let the bot change it with --share",
+        read=private_copy.READ,
     )
 
 

@@ -1,17 +1,15 @@
 """Keeps a bot from being started by a daemon of the host, which is outside the isolation.
 
-`launch.py` uses three measures, because none covers every case. It rejects a command that is a
-known launcher, replaces the launchers for the bot's scripts, and hides the daemons' usual sockets.
-This module only looks at paths, and connects to none of them.
+The bot cannot reach a daemon's socket unless the user shares it, or a directory above it. For that
+case, and for a clear error, `launch.py` rejects a command that is a known launcher, and replaces
+the launchers for the bot's scripts.
 """
 
-import contextlib
 import os
-import pwd
 import re
 import shlex
 import shutil
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -30,10 +28,6 @@ _WRAPPERS: Final = frozenset(
 )
 _WRAPPER_ARGUMENT: Final = re.compile(r"-.*|\w+=.*|[\d.]+[smhd]?")
 _SYSTEM_PATH: Final = "/usr/local/bin:/usr/bin:/bin"
-_SOCKET_VARIABLES: Final = (
-    "TMUX", "DOCKER_HOST", "CONTAINER_HOST", "DBUS_SESSION_BUS_ADDRESS", "DBUS_SYSTEM_BUS_ADDRESS",
-)  # fmt: skip
-_SOCKET_ADDRESS: Final = re.compile(r"(?:unix://|unix:path=)?(/[^,;]*)")
 _WHY: Final = "{} has a daemon start programs outside the isolation, with the host's network"
 _DO: Final = "give the command that starts the program itself, as in `python bot.py`"
 
@@ -79,44 +73,3 @@ def write_stand_ins(directory: Path, environment: Mapping[str, str]) -> dict[str
             if Path(path).name.startswith(name):  # A link to snap or BusyBox serves other commands.
                 mounts[path] = str(script)
     return mounts
-
-
-def hidden_paths(environment: Mapping[str, str]) -> list[str]:
-    """List the daemons' existing sockets, and the directories that contain only their files."""
-    found = set()
-    for path in _candidates(environment):
-        with contextlib.suppress(OSError):  # The bot cannot reach it either.
-            if path.is_dir() or path.is_socket():
-                found.add(os.path.realpath(path))
-    return sorted(found, reverse=True)  # A socket is covered before its directory.
-
-
-def _candidates(environment: Mapping[str, str]) -> Iterator[Path]:
-    def paths(variable: str, *usual: str) -> list[Path]:
-        return [Path(one) for one in (environment.get(variable), *usual) if one]
-
-    user_id = os.getuid()
-    try:
-        user = pwd.getpwuid(user_id)
-        user_name, home = user.pw_name, user.pw_dir
-    except KeyError:  # A container can run under any ID.
-        user_name, home = "", ""
-    shared = "/tmp"  # noqa: S108 - tmux and screen use it, whatever TMPDIR is
-    yield from (one / f"tmux-{user_id}" for one in paths("TMUX_TMPDIR", shared))
-    for screens in "/run/screen", f"{shared}/screens", f"{shared}/uscreens":
-        yield Path(screens, f"S-{user_name}")
-    for directory in (*paths("SCREENDIR"), *paths("PM2_HOME")):  # These can have other files.
-        with contextlib.suppress(OSError):
-            yield from [one for one in directory.iterdir() if one.is_socket()]
-    for parent in paths("HOME", home):
-        for name in ".screen", ".pm2", ".docker/run", ".docker/desktop":
-            yield parent / name
-    for parent in paths("XDG_RUNTIME_DIR", f"/run/user/{user_id}", "/run", "/var/run"):
-        for name in "docker.sock", "podman/podman.sock", "containerd/containerd.sock":
-            yield parent / name
-        for name in "systemd/private", "bus", "dbus/system_bus_socket", "supervisor.sock":
-            yield parent / name
-    for variable in _SOCKET_VARIABLES:
-        match = _SOCKET_ADDRESS.match(environment.get(variable, ""))
-        if match and not os.path.isdir(match[1]):  # noqa: PTH112 - it must not raise
-            yield Path(match[1])

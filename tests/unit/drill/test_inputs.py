@@ -1,6 +1,5 @@
-"""The command line, the probe's output and the program's directory are honored or rejected."""
+"""The command line and the probe's output are honored or rejected."""
 
-import os
 import shlex
 import signal
 from decimal import Decimal
@@ -14,8 +13,6 @@ from oms.drill import gaps, stage
 from oms.drill.options import GAP_SCENARIOS
 from oms.drill.probe import read_probe
 from oms.drill.scenarios import SCENARIOS
-from oms.drill.workspace import BYTES_MAX, Workspace
-from oms.errors import InvalidArgument
 from oms.testvenue.bots import launch
 
 
@@ -32,7 +29,7 @@ def invoke(tmp_path, monkeypatch):
         "--position OAK=1", "--position OAK=2..1", "--position OAK=0..1,5", "--position OAK=0...5",
         "--position ELM=0..1", "--position OAK=0..1 --position OAK=0..2", "--only lost",
         "--skip baseline", "--only halt --skip halt", "--patience nan", "--settle 0", "--probe ''",
-        "--only halt --require-exit",
+        "--only halt --require-exit", "--share missing",
     ],
 )  # fmt: skip
 def test_an_option_that_cannot_have_its_effect_is_a_syntax_error(invoke, options):
@@ -72,7 +69,7 @@ def test_the_printed_command_repeats_every_option(invoke, monkeypatch):
     invoke(
         "--position OAK=-0.5..100 --max-open-orders 0 --require-stop --probe 'cat $A; b'"
         " --require-exit --settle 1.5 --patience 9 --start-timeout 8 --dir 'a b' --out o --config c"
-        " --past 2 --only crash -- sh -c 'x \"y\"' --only z"
+        " --past 2 --share 'a b' --share . --only crash -- sh -c 'x \"y\"' --only z"
     )
     invoke(given[0].repeating("crash").removeprefix("oms drill"))
     assert given[1] == given[0]
@@ -107,43 +104,12 @@ def test_an_unreadable_probe_names_the_cause(text, words):
         read_probe(text, ["OAK"])
 
 
-def test_a_program_cannot_change_its_original_directory_through_the_copy(tmp_path):
-    own, copy = tmp_path / "own", tmp_path / "copy"
-    for name in (".git", ".venv", "out", "src/out"):
-        (own / name).mkdir(parents=True)
-    (own / "state").write_text("old")
-    (own / "link").symlink_to(own / "state")
-    os.mkfifo(own / "pipe")
-    Workspace(own, [own / "out"]).copy_to(copy)
-    (copy / "link").write_text("new")
-    assert ((own / "state").read_text(), (copy / "state").read_text()) == ("old", "new")
-    assert sorted(one.name for one in copy.iterdir()) == [".venv", "link", "src", "state"]
-    assert (copy / ".venv").is_symlink()
-    assert (copy / "src/out").is_dir()
-
-
-def test_the_packages_of_an_environment_with_any_name_are_linked(tmp_path):
-    packages = "env/lib/python3.8/site-packages"
-    (tmp_path / "own" / packages).mkdir(parents=True)
-    Workspace(tmp_path / "own", []).copy_to(tmp_path / "copy")
-    assert (tmp_path / "copy" / packages).readlink() == tmp_path / "own" / packages
-
-
-def test_a_directory_above_the_limit_is_rejected(tmp_path):
-    (tmp_path / "data").touch()
-    os.truncate(tmp_path / "data", BYTES_MAX)
-    Workspace(tmp_path, [])
-    os.truncate(tmp_path / "data", BYTES_MAX + 1)
-    with pytest.raises(InvalidArgument, match="exceeds 100 MB"):
-        Workspace(tmp_path, [])
-
-
 def test_without_isolation_the_program_does_not_run(invoke, monkeypatch, tmp_path):
     flag = "_CLONE_NEWNET: Final = "
     text = (launch._HERE / "inside.py").read_text()
     Path("inside.py").write_text(text.replace(flag, f"{flag}1 | "))
     monkeypatch.setattr(launch, "_HERE", tmp_path)
-    result = invoke(f"-- touch {tmp_path}/started")
+    result = invoke(f"--share . -- touch {tmp_path}/started")
     assert result.exit_code == 3
-    assert "`unshare -rn true` must succeed" in result.stderr
+    assert "`unshare -rnm true` must succeed" in result.stderr
     assert not Path("started").exists()
