@@ -21,7 +21,7 @@ import sys
 import warnings  # noqa: F401 - `os.execvp` imports it, and the new root may not have this Python
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Any, Final
+from typing import Final, NamedTuple
 
 _CLONE_NEWUSER: Final = 0x10000000
 _CLONE_NEWNET: Final = 0x40000000
@@ -31,6 +31,7 @@ _MS_REC: Final = 0x4000
 _MS_PRIVATE: Final = 0x40000
 _MNT_DETACH: Final = 2
 _SYS_MOUNT_SETATTR: Final = 442
+_O_PATH: Final = 0o10000000
 _AT_FDCWD: Final = -100
 _AT_RECURSIVE: Final = 0x8000
 _MOUNT_ATTR_RDONLY: Final = 1
@@ -42,6 +43,23 @@ _DEVICE_LINKS: Final = {
     "fd": "/proc/self/fd", "stdin": "fd/0", "stdout": "fd/1", "stderr": "fd/2", "ptmx": "pts/ptmx",
 }  # fmt: skip
 _LIBC: Final = ctypes.CDLL(None, use_errno=True)
+Layer = tuple[str, bool, bool]  # A `file_plan.Layer`.
+
+
+class Plan(NamedTuple):
+    """What the launcher asks this module to set up."""
+
+    id_maps: Sequence[str]  # The contents of `uid_map` and `gid_map`.
+    addresses: Sequence[tuple[str, int]]
+    files: tuple[Sequence[Layer], Sequence[str], Sequence[str]]  # A `file_plan.FilePlan`.
+    changes: str  # The upper directories of the overlays are below this one.
+    work: str
+    is_durable: bool
+    scratch: str  # An empty directory, in which the new root is assembled.
+    shared: Sequence[str]
+    hidden: Sequence[str]
+    mounts: Mapping[str, str]  # The file that covers each path.
+    directory: str
 
 
 def leave_host(user_map: str, group_map: str) -> None:
@@ -70,10 +88,10 @@ def leave_host(user_map: str, group_map: str) -> None:
     _mount(None, "/", _MS_REC | _MS_PRIVATE)
 
 
-def enter_private_copy(plan: Mapping[str, Any]) -> None:
-    """Replace the root with the view that a `launch._Plan` describes. Raises: OSError."""
-    layers, replicas, read_only = plan["files"]
-    scratch, changes = plan["scratch"], plan["changes"]
+def enter_private_copy(plan: Plan) -> None:
+    """Replace the root with the view that the plan describes. Raises: OSError."""
+    layers, replicas, read_only = plan.files
+    scratch, changes = plan.scratch, plan.changes
     root, replica_root = f"{scratch}/root", f"{scratch}/replicas"
     _mount("tmpfs", scratch, 0, "tmpfs")
     for path in root, replica_root:
@@ -99,22 +117,22 @@ def enter_private_copy(plan: Mapping[str, Any]) -> None:
             with contextlib.suppress(FileNotFoundError):
                 _mount(path, root + path, _MS_BIND)
                 _make_read_only(root + path, 0)
-    for path in plan["shared"]:
+    for path in plan.shared:
         _share(path, root)
     for path, overlay in overlays.items():
-        is_shared = any(map(Path(path).is_relative_to, plan["shared"]))
+        is_shared = any(map(Path(path).is_relative_to, plan.shared))
         if not is_shared and Path(overlay).stat().st_dev == Path(scratch).stat().st_dev:
             _make_read_only(root + path, 0)  # The kernel has refused this overlay.
-    for path in plan["hidden"]:
+    for path in plan.hidden:
         if Path(root + path).is_dir():
             _mount("tmpfs", root + path, 0, "tmpfs")
     os.chdir(root)
     _check(_LIBC.pivot_root(b".", b"."), "change the root")
     _check(_LIBC.umount2(b".", _MNT_DETACH), "detach the host's root")
-    for path, file in plan["mounts"].items():
+    for path, file in plan.mounts.items():
         with contextlib.suppress(FileNotFoundError):  # The bot's view does not have the path.
             _mount(file, path, _MS_BIND)
-    os.chdir(plan["directory"])
+    os.chdir(plan.directory)
 
 
 def _replicate(path: str, replica: str) -> None:
@@ -134,19 +152,17 @@ def _make_directory(path: str, *, like: str) -> None:
     Path(path).chmod(mode)
 
 
-def _mount_overlays(
-    layers: Sequence[tuple[str, bool, bool]], plan: Mapping[str, Any], replica_root: str
-) -> dict[str, str]:
+def _mount_overlays(layers: Sequence[Layer], plan: Plan, replica_root: str) -> dict[str, str]:
     """Mount each layer in the scratch directory, and return those places by the layers' paths."""
     places: dict[str, str] = {}
     for number, (path, _, _) in enumerate(layers):
-        upper = Path(plan["changes"] + path)
+        upper = Path(plan.changes + path)
         # In an earlier run, the bot can have deleted the directory, or replaced it with a link.
         with contextlib.suppress(FileNotFoundError, FileExistsError, NotADirectoryError):
             if upper.resolve() == upper:
                 if not upper.is_dir():
                     _make_directory(str(upper), like=path)
-                places[path] = f"{plan['scratch']}/{number}"
+                places[path] = f"{plan.scratch}/{number}"
     # The kernel logs a warning for an upper directory below one that is already in use.
     for path, is_split, is_required in reversed(layers):
         if (place := places.get(path)) is None:
@@ -156,11 +172,9 @@ def _mount_overlays(
         replicas.mkdir(parents=True, exist_ok=True)
         lower = [str(replicas)] if is_split or any(replicas.iterdir()) else []
         lower += [] if is_split else [path]
-        work = Path(plan["work"], Path(place).name)
+        work = Path(plan.work, Path(place).name)
         try:
-            _mount_overlay(
-                lower, plan["changes"] + path, work, place, is_durable=plan["is_durable"]
-            )
+            _mount_overlay(lower, plan.changes + path, work, place, is_durable=plan.is_durable)
         except OSError as error:
             if is_required:
                 reason = f"cannot mount an overlay for {path}: {os.strerror(error.errno or 0)}"
@@ -176,7 +190,7 @@ def _mount_overlay(
     with contextlib.ExitStack() as opened:
 
         def name(path: str | Path) -> str:
-            descriptor = os.open(path, os.O_PATH | os.O_DIRECTORY)
+            descriptor = os.open(path, _O_PATH | os.O_DIRECTORY)
             opened.callback(os.close, descriptor)
             return f"/proc/self/fd/{descriptor}"
 
@@ -247,18 +261,18 @@ def _check(result: int, action: str) -> None:
 
 
 def main(descriptor: str, plan_file: str, *command: str) -> None:
-    """`descriptor` is the socket to the launcher, and the file has a `launch._Plan` as JSON.
+    """`descriptor` is the socket to the launcher, and the file has a `Plan` as JSON.
 
     The launcher receives the listeners and the resolver. After a failure, it receives the step
     that has failed, a colon, and the reason.
     """
-    plan = json.loads(Path(plan_file).read_bytes())
+    plan = Plan(**json.loads(Path(plan_file).read_bytes()))
     with socket.socket(fileno=int(descriptor)) as launcher:
         launcher.set_inheritable(False)
         step = "namespaces"
         try:
-            leave_host(*plan["id_maps"])
-            sockets = [socket.create_server(tuple(one)) for one in plan["addresses"]]
+            leave_host(*plan.id_maps)
+            sockets = [socket.create_server(tuple(one)) for one in plan.addresses]
             sockets.append(socket.socket(type=socket.SOCK_DGRAM))
             sockets[-1].bind(_RESOLVER)
             step = "files"

@@ -30,7 +30,8 @@ from oms.testvenue.bots.exchanges.credentials import Key
 from oms.testvenue.bots.exchanges.front import Front, OnObstacle
 from oms.testvenue.bots.exchanges.system_files import write_overlay
 from oms.testvenue.bots.exchanges.tls import server_context
-from oms.testvenue.bots.file_plan import FilePlan, mappable_ids, plan_files
+from oms.testvenue.bots.file_plan import mappable_ids, plan_files
+from oms.testvenue.bots.inside import Plan
 from oms.testvenue.bots.private_copy import PrivateCopy, shared_paths, temporary_copy
 from oms.testvenue.faults.anonymous import source_address
 
@@ -57,22 +58,6 @@ class Access(NamedTuple):
 
 
 HTTP_ONLY: Final = Access()
-
-
-class _Plan(NamedTuple):
-    """What `inside.py` sets up."""
-
-    id_maps: Sequence[str]  # The contents of `uid_map` and `gid_map`.
-    addresses: Sequence[Address]
-    files: FilePlan
-    changes: str  # The upper directories of the overlays are below this one.
-    work: str
-    is_durable: bool
-    scratch: str  # An empty directory, in which the new root is assembled.
-    shared: Sequence[str]
-    hidden: Sequence[str]
-    mounts: Mapping[str, str]  # The file that covers each path.
-    directory: str
 
 
 class Launched(NamedTuple):
@@ -206,7 +191,7 @@ def _plan(
     directory: Path,
     folder: Path,
     cleanup: contextlib.ExitStack,
-) -> _Plan:
+) -> Plan:
     """Create the directories for the bot's view of the files. Raises: InvalidArgument."""
     copy = access.copy or cleanup.enter_context(temporary_copy(access.temporary))
     for path in copy.files, copy.work, folder / "scratch":
@@ -216,7 +201,7 @@ def _plan(
     ids, directory = mappable_ids(), directory.resolve(strict=True)
     shared = shared_paths(access.shared)
     home = Path(os.path.expanduser("~")).resolve()  # noqa: PTH111 - a user may have no home
-    return _Plan(
+    return Plan(
         id_maps=["".join(f"{one.start} {one.start} {len(one)}\n" for one in kind) for kind in ids],
         addresses=addresses,
         files=plan_files(ids, directory=directory, home=home, launcher_files=folder, shared=shared),
