@@ -13,6 +13,9 @@ import msgspec
 import pytest
 from websockets.exceptions import ConnectionClosed, InvalidStatus
 
+from oms.gateways.api.problems import Refusal
+from oms.gateways.dialects.alpaca import fractional_orders
+from oms.gateways.dialects.table import DialectRequest
 from oms.gateways.hooks import NO_HOOKS
 from oms.messages import admin_commands as ac
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, AlpacaTrader
@@ -172,6 +175,18 @@ def test_alpaca_rejects_a_fraction_outside_its_rules(hooks):
         await bot.call("PATCH", path, qty=2, time_in_force="gtc")
 
     play(scenario, hooks=hooks)
+
+
+def test_alpaca_changes_only_the_prices_of_a_fractional_order():
+    def replace(**parameters):
+        request = DialectRequest(None, parameters, {}, None, None, has_safeguards=False)
+        order = SimpleNamespace(order_qty="1.5", time_in_force="DAY", note=None)
+        fractional_orders.check(request, order)
+
+    replace(limit_price="99", qty="1.50", time_in_force="day")
+    for change in ({"qty": "2"}, {"qty": "2.5"}, {"time_in_force": "gtc"}):
+        with pytest.raises(Refusal, match="a fraction of a share"):
+            replace(**change)
 
 
 def test_alpaca_checks_an_exit_against_the_market_and_the_position(hooks, is_safe):
