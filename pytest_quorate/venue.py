@@ -259,7 +259,7 @@ def venue_client(
 
     with contextlib.ExitStack() as open_clients:
 
-        def make(user: str = GUEST, *, from_seq: int = 0, strict_prices: bool = False) -> Client:
+        def make(user: str = GUEST, *, from_seq: int = 0, strict_prices: bool = True) -> Client:
             password = _password_of(venue_logins, user)
             client = Client.connect(
                 venue.gateway_addresses,

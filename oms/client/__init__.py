@@ -54,6 +54,7 @@ lazy from oms.client.orders import (
     Unresolved,
 )
 lazy from oms.client.prices import PriceUnits, price_units
+lazy from oms.client.quantities import QuantityUnits
 lazy from oms.client.reject_codes import RejectCode
 lazy from oms.client.terms import Terms
 lazy from oms.messages.book_topics import Best, Depth, Statistics, Trades
@@ -77,7 +78,8 @@ __all__ = [
     "FeedReader", "FeedRestored", "Ignored", "ItchPackets", "Link", "LoggedIn", "LoginRejected",
     "LoginShared", "MarketData", "Order", "OrderEvent", "OrderRejected", "OrderRequest",
     "OrderState", "OrderStatusUnknown", "OtherMessage", "PhaseChange", "PriceUnits",
-    "ProtocolError", "QueryAnswered", "RejectCode", "Rejected", "Released", "Replaced", "Restated",
-    "SessionClosed", "Side", "Statistics", "SystemEvent", "Terms", "TooManyUnacknowledged", "Trade",
-    "TradeBroken", "TradeBust", "Trades", "Unresolved", "VenueRestored", "price_units",
+    "ProtocolError", "QuantityUnits", "QueryAnswered", "RejectCode", "Rejected", "Released",
+    "Replaced", "Restated", "SessionClosed", "Side", "Statistics", "SystemEvent", "Terms",
+    "TooManyUnacknowledged", "Trade", "TradeBroken", "TradeBust", "Trades", "Unresolved",
+    "VenueRestored", "price_units",
 ]  # fmt: skip

@@ -106,7 +106,7 @@ class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
     async def connect(
         cls, addresses: Address | Sequence[Address], user: str, password: str, *, from_seq: int = 1,
         reconnect: bool = True, timeout_s: float = 15.0, silent_s: float = CLIENT_SILENT_S,
-        recorder: ConnectionRecorder | None = None, tls: Trust = None, strict_prices: bool = False,
+        recorder: ConnectionRecorder | None = None, tls: Trust = None, strict_prices: bool = True,
     ) -> Self:  # fmt: skip
         """Connect to an OUCH gateway, log in, and replay the session's messages.
 
@@ -127,8 +127,8 @@ class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
             tls: The path of a PEM file with the certificates to trust, an `ssl.SSLContext`, or True
                 to trust the system's certificates. The default is no TLS, which only loopback
                 addresses allow. False allows any address without TLS, for a private network.
-            strict_prices: Whether a plain int as a price raises ValueError, instead of being read
-                in units of 0.0001.
+            strict_prices: Whether a plain int as a price raises ValueError. False declares that
+                all of the program's integer prices count price units.
 
         Returns:
             The client, logged in.
@@ -143,7 +143,7 @@ class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
         client = cls(
             addresses, user, password, from_seq=from_seq, reconnect=reconnect, silent_s=silent_s
         )
-        client.recorder, client.session.drafts.strict_prices = recorder, strict_prices
+        client.recorder, client.session.drafts.scales.strict_prices = recorder, strict_prices
         require_protection(client._addresses, tls)
         client._tls = read_trust(tls)
         client._task = asyncio.create_task(client._stay_connected())

@@ -1,8 +1,7 @@
-"""Derives the terms of a replace that changes only what the caller of `amend` has named.
+"""Derives the terms of a replace that changes only what the caller has named.
 
-Called by `drafts.py`. Pure. The replace marks the other fields as unchanged. It also repeats their
-values, because a rule version before 11 ignores the marks. If the client cannot know a
-value that it must repeat, the amendment raises ValueError instead of guessing.
+Called by `drafts.py`. Pure. The replace marks the other fields as unchanged, so the venue takes
+them from the order. It also repeats their known values, which the pending replacement shows.
 """
 
 from collections.abc import Mapping
@@ -10,15 +9,32 @@ from typing import Final, TypedDict
 
 from msgspec.structs import replace
 
-from oms.client.argument_checks import check_stop
 from oms.client.orders import Order
 from oms.client.prices import Price
+from oms.client.quantities import Quantity
 from oms.client.term_fields import with_present_stop, without_stop
-from oms.client.terms import CROSS_OF_TIME, Terms
+from oms.client.terms import NO_TERMS, Terms
 from oms.messages.enums import Policy
 from oms.wire.appendage import Tag
 
 _OF_STOPS: Final = ("stop_price", "trail", "trail_percent")
+# These attributes are part of the order's type, which no replace can change.
+_OF_TYPE: Final = ("peg", "is_stop_on_best", "is_if_touched")
+_DROPPABLE: Final = {
+    "display_qty": 0, "is_hidden": False, "is_post_only": False, "lives_s": 0, "peg_offset": 0,
+    "self_trade": '"*"',
+}  # fmt: skip
+_SAME: Final = {
+    "qty": int(Policy.SAME_QUANTITY),
+    "price": int(Policy.SAME_PRICE),
+    "lives_s": int(Policy.SAME_LIFETIME),
+    "is_hidden": int(Policy.SAME_DISPLAY),
+    "is_post_only": int(Policy.SAME_POST_ONLY),
+    "self_trade": int(Policy.SAME_SELF_TRADE),
+    "display_qty": int(Policy.SAME_PEAK_AND_OFFSET),
+    "peg_offset": int(Policy.SAME_PEAK_AND_OFFSET),
+}
+_ALL_SAME: Final = sum(set(_SAME.values()))
 
 
 class Changes(TypedDict, total=False):
@@ -28,29 +44,52 @@ class Changes(TypedDict, total=False):
     trail: Price
     trail_percent: str
     peg_offset: Price
-    display_qty: int
+    display_qty: Quantity
     is_hidden: bool
     is_post_only: bool
     lives_s: int
     self_trade: str
 
 
+def changes_in(order: Order, terms: Terms) -> dict[str, object]:
+    """Return what the terms of `replace` change. Raises: ValueError if they lack an attribute."""
+    former, name = order.terms, f"order {order.urn}"
+    terms = (without_stop if order.is_triggered else with_present_stop)(terms, former)
+    if former.peg:
+        terms = replace(terms, is_hidden=not terms.is_peg_shown)
+    for term in _OF_TYPE:
+        if (value := getattr(terms, term)) and str(value).lower() != str(
+            getattr(former, term)
+        ).lower():
+            raise ValueError(
+                f"{name} does not have {term}={value!r}; to change its type, cancel it and enter a"
+                " new order"
+            )
+    if terms.min_qty not in (0, former.min_qty):
+        raise ValueError("a replace cannot set min_qty, which applies only on entry")
+    for term, removal in _DROPPABLE.items():
+        is_set = getattr(former, term) or (term == "lives_s" and order._outlives_day)
+        if is_set and not getattr(terms, term):
+            raise ValueError(
+                f"the terms lack the {term} of {name}; to keep it, pass only what changes to"
+                f" amend, and to remove it, call amend(order, {term}={removal})"
+            )
+    named = {term: getattr(terms, term) for term in Changes.__annotations__}
+    return {term: value for term, value in named.items() if value}
+
+
 def unchanged_fields(
     order: Order, qty: int | None, price: Price | None, changes: Mapping[str, object]
 ) -> int:
     """The policy bits of the fields that the venue is to take from the order."""
-    is_sent = {
-        Policy.SAME_QUANTITY: qty is not None,
-        Policy.SAME_PRICE: price is not None,
-        Policy.SAME_LIFETIME: "lives_s" in changes,
-        Policy.SAME_DISPLAY: "is_hidden" in changes,
-        Policy.SAME_POST_ONLY: "is_post_only" in changes,
-        Policy.SAME_SELF_TRADE: "self_trade" in changes,
-        Policy.SAME_PEAK_AND_OFFSET: (
-            "display_qty" in changes or "peg_offset" in changes or order._has_lost_display
-        ),
-    }
-    return sum(bit for bit, is_given in is_sent.items() if not is_given)
+    bits = _ALL_SAME
+    for name in changes:
+        bits &= ~_SAME.get(name, 0)
+    if qty is not None:
+        bits &= ~_SAME["qty"]
+    if price is not None:
+        bits &= ~_SAME["price"]
+    return bits & ~_SAME["display_qty"] if order._has_lost_display else bits
 
 
 def unnamed_stop_tags(changes: Mapping[str, object]) -> list[Tag]:
@@ -81,9 +120,8 @@ def amended_qty(order: Order, qty: int | None) -> int:
 
 
 def amended_terms(order: Order, changes: Mapping[str, object], now_ns: int) -> Terms:
-    _check_names(order, changes)
-    if order.is_open:
-        _check_known(order, changes)
+    if order.terms is NO_TERMS and not changes:
+        return NO_TERMS
     adjusted = without_stop if order.is_triggered else with_present_stop
     terms = replace(adjusted(order.terms, order.terms), min_qty=0)
     if order._expiry is not None:
@@ -92,12 +130,10 @@ def amended_terms(order: Order, changes: Mapping[str, object], now_ns: int) -> T
         terms = replace(terms, trail=0, trail_percent="")
     if terms.peg and "is_hidden" in changes:
         terms = replace(terms, is_peg_shown=not changes["is_hidden"])
-    terms = replace(terms, **changes)
-    check_stop(stop_price=terms.stop_price, trail=terms.trail)
-    return terms
+    return replace(terms, **changes)
 
 
-def _check_names(order: Order, changes: Mapping[str, object]) -> None:
+def check_names(order: Order, changes: Mapping[str, object]) -> None:
     for name, value in changes.items():
         if name not in Changes.__annotations__:
             known = ", ".join(Changes.__annotations__)
@@ -106,22 +142,4 @@ def _check_names(order: Order, changes: Mapping[str, object]) -> None:
             raise ValueError(
                 f"{name} must be above 0, not {value!r}; to change the type of order {order.urn}, "
                 "cancel it and enter a new order"
-            )
-
-
-def _check_known(order: Order, changes: Mapping[str, object]) -> None:
-    terms, name = order.terms, f"order {order.urn}"
-    if not order.symbol:
-        raise ValueError(f"the attributes of {name} are unknown; connect with from_seq=1")
-    if not order.is_listed or order.time_in_force in CROSS_OF_TIME:
-        return
-    is_unknown = {
-        "lives_s": order._outlives_day and not terms.lives_s,
-        "is_post_only": not (terms.stop_price or terms.is_trailing or terms.peg),
-    }
-    for term, is_needed in is_unknown.items():
-        if is_needed and term not in changes:
-            raise ValueError(
-                f"{term} is required to amend {name}, because the gateway does not report it for "
-                "an order of an earlier day or from before from_seq"
             )

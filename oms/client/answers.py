@@ -15,10 +15,10 @@ from oms.wire.appendage import Tag, parse_appendage
 def is_answer(message: m.Accepted | m.Replaced | m.Rejected, order: Order) -> bool:
     if isinstance(message, m.Rejected):
         return order.original is not None or _as_text(message.cl_ord_id) == order.cl_ord_id.rstrip()
-    if (
-        message.time_in_force != requests.time_in_force_code(order)
-        or _as_text(message.cl_ord_id) != order.cl_ord_id.rstrip()
-    ):
+    is_same_time = message.time_in_force == requests.time_in_force_code(order)
+    if not (is_same_time or order._unchanged & Policy.SAME_LIFETIME):
+        return False
+    if _as_text(message.cl_ord_id) != order.cl_ord_id.rstrip():
         return False
     if isinstance(message, m.Replaced):
         return any(_answers_replace(message, one) for one in (order, *order._fallbacks))

@@ -1,15 +1,15 @@
 """Rejects arguments that OUCH would silently drop, or that would send another kind of order.
 
-Called by `session.py` before anything is sent. Pure. Every function raises ValueError. The venue
+Called by `drafts.py` before anything is sent. Pure. Every function raises ValueError. The venue
 decides about all other combinations, because its rules depend on its version and state.
 """
 
+from collections.abc import Mapping
 from typing import Final
 
 from oms.client.orders import Order
-from oms.client.prices import Price, PriceUnits, price_units
+from oms.client.prices import MARKET, is_integer
 from oms.client.terms import Terms
-from oms.client.unit_errors import integer_price_error
 
 _WITH_LIFETIME: Final = ("DAY", "GTT", "GTD", "GTC")
 
@@ -17,9 +17,8 @@ _WITH_LIFETIME: Final = ("DAY", "GTT", "GTD", "GTC")
 def check_new_order(order: Order) -> None:
     terms, tif = order.terms, order.time_in_force
     check_terms(terms)
-    check_stop(stop_price=terms.stop_price, trail=terms.trail)
     is_stop = terms.stop_price or terms.is_trailing
-    if terms.lives_s and not is_stop and order.price == price_units(None):
+    if terms.lives_s and not is_stop and order.price == MARKET:
         raise ValueError("a market order cannot have lives_s; pass a limit price or a stop price")
     if terms.lives_s and tif not in _WITH_LIFETIME:
         raise ValueError(f"lives_s cannot be combined with tif={tif!r}; omit one of them")
@@ -33,8 +32,6 @@ def check_new_order(order: Order) -> None:
 
 def check_terms(terms: Terms) -> None:
     """Check the terms of a new order or a replace."""
-    prices = {"stop_price": terms.stop_price, "trail": terms.trail}
-    check_stop(**{name: value for name, value in prices.items() if not value})
     if not terms.trail_percent and terms.trail_percent not in ("", None):
         raise ValueError(
             f'trail_percent must be a string such as "1.5", not {terms.trail_percent!r}'
@@ -43,21 +40,9 @@ def check_terms(terms: Terms) -> None:
         raise ValueError("is_hidden cannot be combined with is_peg_shown")
 
 
-def check_stop(**prices: Price | None) -> None:
+def check_stop(given: Mapping[str, object], converted: Mapping[str, object]) -> None:
     """Only None and the integer 0 mean no stop. Another zero is a computation that went wrong."""
-    for name, value in prices.items():
-        if value is not None and not _is_integer(value) and not (value and price_units(value)):
+    for name in ("stop_price", "trail"):
+        value = given.get(name)
+        if value is not None and not is_integer(value) and not converted[name]:
             raise ValueError(f"{name} must be above 0, not {value!r}; omit it if there is none")
-
-
-def check_strictly(terms: Terms, scale: int, **prices: Price | None) -> None:
-    """Reject plain integers as prices, except for the 0 of a term that is not set."""
-    for name in ("stop_price", "trail", "peg_offset"):
-        prices[name] = getattr(terms, name) or None
-    for name, value in prices.items():
-        if _is_integer(value) and not isinstance(value, PriceUnits):
-            raise integer_price_error(name, value, scale)
-
-
-def _is_integer(value: object) -> bool:
-    return hasattr(value, "__index__")

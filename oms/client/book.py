@@ -5,13 +5,14 @@ quantities are sums of committed messages. An order that can change no more leav
 Order object stays valid for the program that holds it.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import TypedDict
 from weakref import WeakValueDictionary
 
 from msgspec.structs import replace
 
 from oms.client import orders as o
+from oms.client.instrument_units import ORDINARY, InstrumentUnits
 from oms.client.lifetimes import DayClock, Expiry
 from oms.client.link_causes import LinkCauses
 from oms.client.links import Link
@@ -22,6 +23,7 @@ from oms.client.rejections import cause_text, explain_rejected, replace_cause_te
 from oms.client.stale_orders import refresh
 from oms.client.term_fields import restated_terms, terms_of_message
 from oms.client.terms import SIDE_OF_CODE, TIME_OF_CROSS
+from oms.client.unit_marks import mark_event, mark_order
 from oms.messages.enums import Side
 from oms.messages.reasons import CancelReason, RestatedReason
 from oms.messages.refusals import Subject
@@ -46,7 +48,9 @@ class OrderTable:
         self,
         make_order: Callable[[int], Order],
         make_link: Callable[[LinkFields], Link[Order]] = Link,
+        units: Mapping[str, InstrumentUnits] = frozendict(),
     ) -> None:
+        self._units = units
         self.clock = DayClock()
         self._make_link = make_link
         self._link_causes = LinkCauses()
@@ -108,7 +112,18 @@ class OrderTable:
             if not order.symbol and order.original is None:  # It is not listed, so it has ended.
                 order.state = self._if_ended.get(order.urn, OrderState.CANCELED)
                 self.remove(order.urn)
+            self.mark_units(order)
         self._orders = dict(sorted(self._orders.items()))
+
+    def mark_units(self, order: Order, event: o.EventOfOrder | None = None) -> None:
+        """Give an order and its new event the types that state their instrument's units."""
+        units = self._units.get(order.symbol.strip(), ORDINARY)
+        if units is ORDINARY:
+            return
+        if event is None:
+            mark_order(order, units)
+        else:
+            mark_event(event, order, units)
 
     def apply(self, message: m.Outbound, seq: int, announced: int = 0) -> o.AnyEvent:
         """Update the order that a message is about; returns the message as an event.
@@ -118,6 +133,8 @@ class OrderTable:
         event = self._event_of(message, seq, announced)
         if isinstance(event, o.EventOfKnownOrder) and event.order.link is not None:
             self._link_causes.note(event, event.order.link)
+        if self._units and isinstance(event, o.EventOfOrder) and event.order is not None:
+            self.mark_units(event.order, event)
         return event
 
     def _event_of(self, message: m.Outbound, seq: int, announced: int) -> o.AnyEvent:
@@ -284,7 +301,7 @@ class OrderTable:
             order=order,
             public_id=order.public_id,
             display_qty=display_qty,
-            display_price=display_price,
+            display_price=PriceUnits(display_price),
             reason=RESTATEMENTS[reason],
         )
 
@@ -311,7 +328,7 @@ class OrderTable:
             **place,
             order=order,
             last_qty=message.qty,
-            last_price=message.price,
+            last_price=PriceUnits(message.price),
             liquidity=chr(message.liquidity),
             match_id=message.match_id,
         )

@@ -1,11 +1,15 @@
 """Turns a program's arguments into checked orders, which `session.py` then submits."""
 
 from collections.abc import Callable, Mapping
+from typing import NamedTuple, cast
+
+from msgspec.structs import asdict, replace
 
 from oms.client import amendments
-from oms.client.argument_checks import check_new_order, check_strictly
+from oms.client.argument_checks import check_new_order, check_stop, check_terms
 from oms.client.orders import Order
-from oms.client.prices import Price, PriceUnits, ScaledPrice, limit_units
+from oms.client.prices import Price, PriceUnits
+from oms.client.quantities import Quantity
 from oms.client.replace_checks import check_type
 from oms.client.requests import replace_packet
 from oms.client.scales import Scales
@@ -14,24 +18,34 @@ from oms.messages.enums import Side
 from oms.wire import ouch_messages as m
 
 
+class Change(NamedTuple):
+    """The values that a change of an order names, in the wire's units. None keeps a value."""
+
+    qty: int | None
+    price: PriceUnits | None
+    terms: Mapping[str, object]
+
+
 class Drafts[OrderT: Order]:
     """Makes the orders of one session. A wrong argument raises ValueError."""
 
     def __init__(self, make_order: Callable[[int], OrderT], scales: Scales) -> None:
         self._make_order = make_order
-        self.strict_prices = False
         self.scales = scales
         self.quantity_scales = scales.for_printing
 
     def entry(
-        self, urn: int, symbol: str, side: Side | str, qty: int, price: Price | None, tif: str,
-        firm: str, cl_ord_id: str, terms: Terms,
+        self, urn: int, symbol: str, side: Side | str, qty: Quantity, price: Price | None,
+        tif: str, firm: str, cl_ord_id: str, terms: Terms,
     ) -> OrderT:  # fmt: skip
         order = self.empty(urn)
         order.symbol = symbol
         order.side = SIDE_OF_CODE[side_code(side)]
         order.order_qty = order.leaves_qty = self.scales.quantity(symbol, "qty", qty)
-        order.price = self._read_limit(order, price, terms)
+        order.price = self.scales.price(symbol, "price", price)
+        if terms is not NO_TERMS:
+            terms = self._read_terms(symbol, terms)
+        self.scales.note_order(order)
         tif = tif.upper()
         is_at_once = price is None and not (terms.stop_price or terms.is_trailing)
         order.time_in_force = "IOC" if is_at_once and tif == "DAY" else tif
@@ -44,58 +58,73 @@ class Drafts[OrderT: Order]:
             check_new_order(order)
         return order
 
-    def replacement(
-        self, urn: int, order: Order, qty: int, price: Price | None, cl_ord_id: str, terms: Terms
-    ) -> OrderT:
-        is_for_auction = order.time_in_force in CROSS_OF_TIME
-        replacement = self.empty(urn)
-        replacement.symbol = order.symbol
-        replacement.side = order.side
-        replacement.order_qty = self.scales.quantity(order.symbol, "qty", qty)
-        replacement.leaves_qty = replacement.order_qty
-        replacement.original = order
-        replacement.price = self._read_limit(replacement, price, terms)
-        replacement.firm, replacement.link = order.firm, order.link
-        replacement.time_in_force = order.time_in_force if is_for_auction else "DAY"
-        replacement.cl_ord_id = cl_ord_id
-        replacement.terms = terms
-        replacement._has_lost_display = terms.display_qty > replacement.order_qty
-        replacement._has_stop_limit = None if order.is_triggered else order._has_stop_limit
-        if order.is_open:
-            check_type(replacement, order)
-        return replacement
+    def read_changes(
+        self, order: Order, qty: Quantity | None, price: Price | None, terms: Mapping[str, object]
+    ) -> Change:
+        """Read the arguments of `amend`."""
+        terms = {name: value for name, value in terms.items() if value is not None}
+        if qty is None and price is None and not terms:
+            raise ValueError("amend requires qty, price or another attribute to change")
+        amendments.check_names(order, terms)
+        symbol, scales = order.symbol, self.scales
+        converted = scales.terms(symbol, terms, cast("int", order.terms.stop_price))
+        check_stop(terms, converted)
+        change = Change(
+            None if qty is None else scales.quantity(symbol, "qty", qty),
+            None if price is None else scales.price(symbol, "price", price, order.price),
+            converted,
+        )
+        amendments.check_trailing_limit(order, change.price, converted)
+        return change
+
+    def read_replace(
+        self, order: Order, qty: Quantity, price: Price | None, terms: Terms | None
+    ) -> Change:
+        """Read the arguments of `replace`."""
+        symbol = order.symbol
+        changes: Mapping[str, object] = {}
+        if terms is not None:
+            terms = self._read_terms(symbol, terms, cast("int", order.terms.stop_price))
+            check_terms(terms)
+            changes = amendments.changes_in(order, terms)
+        limit = self.scales.price(symbol, "price", price, order.price)
+        return Change(self.scales.quantity(symbol, "qty", qty), limit, changes)
 
     def amendment(
-        self, urn: int, order: Order, qty: int | None, price: Price | None,
-        changes: Mapping[str, object], now_ns: int,
-    ) -> tuple[OrderT, bytes]:  # fmt: skip
-        """The replacement that has only these changes, and its packet."""
-        self.scales.check_computed(
-            order.symbol, stop_price=changes.get("stop_price"), trail=changes.get("trail")
+        self, urn: int, order: Order, change: Change, now_ns: int
+    ) -> tuple[OrderT, bytes]:
+        """The replacement that has only this change, and its packet."""
+        qty, price, changes = change
+        amendment = self.empty(urn)
+        amendment.symbol, amendment.side = order.symbol, order.side
+        amendment.firm, amendment.link, amendment.cl_ord_id = (
+            order.firm,
+            order.link,
+            order.cl_ord_id,
         )
-        amendments.check_trailing_limit(order, price, changes)
-        unchanged = amendments.unchanged_fields(order, qty, price, changes)
-        if price is None and order.price != m.PRICE_MARKET:
-            price = order.price
-        terms = amendments.amended_terms(order, changes, now_ns)
-        qty = amendments.amended_qty(order, qty)
-        amendment = self.replacement(urn, order, qty, price, order.cl_ord_id, terms)
-        amendment.is_amendment, amendment._unchanged = True, unchanged
+        amendment.original, amendment.is_amendment = order, True
+        amendment.order_qty = amendment.leaves_qty = amendments.amended_qty(order, qty)
+        amendment.price = order.price if price is None else price
+        amendment.terms = terms = amendments.amended_terms(order, changes, now_ns)
+        if order.time_in_force in CROSS_OF_TIME:
+            amendment.time_in_force = order.time_in_force
+        amendment._unchanged = amendments.unchanged_fields(order, qty, price, changes)
+        amendment._has_lost_display = cast("int", terms.display_qty) > amendment.order_qty
+        amendment._has_stop_limit = None if order.is_triggered else order._has_stop_limit
         if "lives_s" not in changes:
-            amendment._expiry = order._expiry
-        zeroed = amendments.unnamed_stop_tags(changes)
-        return amendment, replace_packet(amendment, order, keeps_order=True, zeroed=zeroed)
+            amendment._expiry, amendment._outlives_day = order._expiry, order._outlives_day
+        if order.is_open:
+            check_type(amendment, order)
+        self.scales.note_order(amendment)
+        return amendment, replace_packet(amendment, order, amendments.unnamed_stop_tags(changes))
 
     def empty(self, urn: int) -> OrderT:
         order = self._make_order(urn)
         order._quantity_scales = self.quantity_scales
         return order
 
-    def _read_limit(self, order: Order, price: Price | None, terms: Terms) -> PriceUnits:
-        """Convert a limit price, and infer the scale from it if the gateway has sent none."""
-        if self.strict_prices:
-            check_strictly(terms, self.scales.scale_of(order.symbol), price=price)
-        if isinstance(price, ScaledPrice) and not self.scales.are_complete:
-            self.quantity_scales.setdefault(order.symbol.strip(), price.quantity_scale)
-        self.scales.check_order(order, price, terms)
-        return limit_units(price)
+    def _read_terms(self, symbol: str, terms: Terms, former_stop: int = 0) -> Terms:
+        given = {name: value for name, value in asdict(terms).items() if value is not None}
+        converted = self.scales.terms(symbol, given, former_stop)
+        check_stop(given, converted)
+        return replace(NO_TERMS, **converted)

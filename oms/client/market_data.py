@@ -14,53 +14,64 @@ from collections.abc import AsyncIterator, Iterator, Sequence
 from pathlib import Path
 from typing import Final, Protocol, Self, cast
 
-import numpy as np
-import numpy.typing as npt
-
 from oms.client.addresses import Address, read_addresses
 from oms.client.errors import ConnectionLost, FeedLost
 from oms.client.feed import FeedMessage, FeedReader, ItchPackets
+from oms.client.price_tables import Records, record_type, table_of
+from oms.client.prices import PriceUnits
 from oms.messages.printing import object_text, row_text
 from oms.transport.topics import ITCH
 from oms.wire.errors import ProtocolError
 from oms.wire.itch_book import ItchBook, ItchBooks
 
-Records = npt.NDArray[np.void]
-LEVEL: Final = np.dtype([("price", "<i8"), ("qty", "<i8"), ("orders", "<i8")])
-ORDER: Final = np.dtype([("number", "<i8"), ("price", "<i8"), ("qty", "<i8"), ("side", "S8")])
-TRADE: Final = np.dtype(
-    [("number", "<i8"), ("time_ns", "<i8"), ("match_id", "<i8"), ("price", "<i8"), ("qty", "<i8"),
-     ("side", "S8")]
-)  # fmt: skip
+LEVEL: Final = record_type(("price", "<i8"), ("qty", "<i8"), ("orders", "<i8"))
+ORDER: Final = record_type(("number", "<i8"), ("price", "<i8"), ("qty", "<i8"), ("side", "S8"))
+TRADE: Final = record_type(
+    *((name, "<i8") for name in ("number", "time_ns", "match_id", "price", "qty")), ("side", "S8")
+)
 
 
 class Book(ItchBook):
     """The order book of one instrument, as `MarketData` maintains it.
 
-    Prices are in price units (0.0001), and quantities are in the instrument's smallest unit. The
-    tables are NumPy record arrays, which `pandas.DataFrame` accepts.
+    Prices are `PriceUnits`, and quantities are in the instrument's smallest unit. The tables are
+    NumPy record arrays, which `pandas.DataFrame` accepts.
 
     Attributes:
         symbol: The instrument.
-        best: A tuple of bid price, bid quantity, ask price and ask quantity. An empty side has 0
-            for both values.
-        prices: A tuple of the day's last, lowest and highest trade price, or zeros without trades.
         volume: The day's traded quantity, excluding busted trades.
         value: The sum of quantity times price over the day's trades, excluding busted trades.
         phase: The trading phase, as in the ITCH Stock Trading Action message.
-        call: A tuple of the current auction's price, volume, imbalance and imbalance side.
         number: The ITCH sequence number of the last message about this instrument.
     """
 
     @property
+    def best(self) -> tuple[PriceUnits, int, PriceUnits, int]:
+        """The bid price, bid quantity, ask price and ask quantity. An empty side has zeros."""
+        bid, bid_qty, ask, ask_qty = super().best
+        return PriceUnits(bid), bid_qty, PriceUnits(ask), ask_qty
+
+    @property
+    def prices(self) -> tuple[PriceUnits, PriceUnits, PriceUnits]:
+        """The day's last, lowest and highest trade price, or zeros without trades."""
+        last, lowest, highest = map(PriceUnits, super().prices)
+        return last, lowest, highest
+
+    @property
+    def call(self) -> tuple[PriceUnits, int, int, str]:
+        """The current auction's price, volume, imbalance and imbalance side."""
+        price, *others = super().call
+        return PriceUnits(price), *others
+
+    @property
     def bids(self) -> Records:
         """The buy levels, best first, with the columns `price`, `qty` and `orders`."""
-        return np.frombuffer(self.levels_since(False), LEVEL)
+        return table_of(self.levels_since(False), LEVEL)
 
     @property
     def asks(self) -> Records:
         """The sell levels, best first, with the columns `price`, `qty` and `orders`."""
-        return np.frombuffer(self.levels_since(True), LEVEL)
+        return table_of(self.levels_since(True), LEVEL)
 
     @property
     def orders(self) -> Records:
@@ -68,7 +79,7 @@ class Book(ItchBook):
 
         Orders at the same price are listed by time priority.
         """
-        return np.frombuffer(self.standing(), ORDER)
+        return table_of(self.standing(), ORDER)
 
     @property
     def trades(self) -> Records:
@@ -77,7 +88,7 @@ class Book(ItchBook):
         The columns are `number`, `time_ns` (since midnight), `match_id`, `price`, `qty` and `side`
         (of the incoming order).
         """
-        return np.frombuffer(self.trades_view(), TRADE)
+        return table_of(self.trades_view(), TRADE)
 
     def __repr__(self) -> str:
         texts = {

@@ -1,41 +1,38 @@
 """Converts prices from the forms that users write to the wire's whole numbers.
 
-Called by `session.py` and `requests.py` for every price of a user, and by all code that returns
-prices. Promises: no price is rounded, and no number becomes a market order. A plain whole number is
-taken as units; the first one is logged as a warning, because it may be meant as dollars.
+Called by `scales.py` for every price of a user, and by all code that returns prices. Promises: no
+price is rounded, and no number becomes a market order. A plain integer is never a price, because it
+may count either currency or units.
 """
 
 import operator
 from collections.abc import Callable
 from decimal import Decimal
 from typing import TYPE_CHECKING, Final, cast
-lazy import logging
 
 import msgspec
 
 from oms.client.computed_prices import CountsUnits, compute, factor_of, is_unconverted
-from oms.client.unit_errors import counts_units_error, price_argument
-from oms.manual import with_full_paths
+from oms.client.unit_errors import counts_units_error, integer_price_error
 from oms.messages.decimals import fixed_text, parse_scaled
 from oms.messages.printing import price_text
 from oms.wire import ouch_messages as m
 
-Price = int | str | Decimal  # of a user; a float is read as its shortest text
+Price = int | str | Decimal  # An int is a `PriceUnits`. A float is read as its shortest text.
 PRICE_SCALE: Final = 4  # implied decimals of the wire
 _MARKET_UNITS: Final = frozenset((m.PRICE_MARKET, m.PRICE_MARKET_ROUND, m.PRICE_MARKET_U64))
 _MARKET_FROM: Final = min(_MARKET_UNITS)
 _UNITS_MAX: Final = m.PRICE_MARKET_U64
 NUMBER_MAX: Final = (1 << 32) - 1  # of a quantity and other fields of four bytes
 _DIVISOR_MIN: Final = 10  # A smaller divisor makes an average, not a coarser unit.
-_has_warned: list[bool] = []  # has one member after the warning
 
 
 class PriceUnits(CountsUnits, int):
     """A price as an integer number of price units: ``PriceUnits(900_000)`` is 90.00.
 
     A unit is 0.0001. For an instrument whose quantities have N decimals, a unit is 10**N times
-    larger. The client returns prices as this subclass of int, and accepts it without the warning
-    that a plain int causes. Addition, subtraction and floor division return `PriceUnits` too.
+    larger. Prices are returned as this subclass of int, and every price argument accepts it,
+    unlike a plain int. Addition, subtraction and floor division return `PriceUnits` too.
     A result such as ``price * 1.01`` still counts units, so sending it raises ValueError.
 
     ``price.text`` is the decimal price, such as "90.00", which `repr()` also shows. As for any int,
@@ -60,7 +57,8 @@ class PriceUnits(CountsUnits, int):
         """
         if self in _MARKET_UNITS:
             raise ValueError("a market order has no price")
-        return as_decimal(self)
+        value = as_decimal(self)
+        return UnitPrice(value) if self._quantity_scale() else value
 
     def __repr__(self) -> str:
         if self in _MARKET_UNITS:
@@ -102,12 +100,22 @@ class _DividedPrice(PriceUnits):
 
 
 class ScaledPrice(PriceUnits):
-    """A result of `price_units` with fewer than four decimals, which reveals a quantity scale."""
+    """A price whose unit is known, so that an instrument with another unit can reject it."""
 
     quantity_scale: int
 
 
-_MARKET: Final = PriceUnits(m.PRICE_MARKET)
+class UnitPrice(Decimal):
+    """The price of the smallest quantity of an instrument that has fractional quantities."""
+
+
+def with_scale(units: int, quantity_scale: int) -> ScaledPrice:
+    price = ScaledPrice(units)
+    price.quantity_scale = quantity_scale
+    return price
+
+
+MARKET: Final = PriceUnits(m.PRICE_MARKET)
 NO_UNITS: Final = PriceUnits(0)
 
 
@@ -116,7 +124,7 @@ def as_decimal(units: int) -> Decimal:
     return Decimal(price_text(units))
 
 
-def whole_number(value: float, what: str) -> int:
+def whole_number(value: float | Decimal, what: str) -> int:
     """A whole number for the wire, also from 100.0, as pandas writes it. Raises: ValueError."""
     try:
         number = int(value)
@@ -135,7 +143,9 @@ def _in_units(operation: Callable[[int, int], int], price: PriceUnits, other: ob
     if operation is operator.floordiv and abs(other) >= _DIVISOR_MIN:
         factor *= 1 / abs(other)
     if factor == 1:
-        return PriceUnits(result)
+        scales = [one.quantity_scale for one in (price, other) if isinstance(one, ScaledPrice)]
+        # The lower of two scales is that of an omitted `decimals`, which the client then rejects.
+        return with_scale(result, min(scales)) if scales else PriceUnits(result)
     divided = _DividedPrice(result)
     vars(divided)["_factor"] = factor
     return divided
@@ -145,41 +155,37 @@ def price_units(price: Price | None, decimals: int = PRICE_SCALE) -> PriceUnits:
     """Convert a price to price units, without rounding.
 
     Args:
-        price: A string, Decimal or float, such as "90.00". An int is taken as a number of units
-            already. None stands for a market order.
+        price: A string, Decimal or float, such as "90.00". None stands for a market order.
         decimals: The number of decimals of the instrument's prices, which is 4 minus its
-            `quantity_scale`.
+            `quantity_scale`. An order for an instrument with other decimals raises ValueError.
 
     Returns:
         The price in units. For None, the result is the value that OUCH uses for a market order.
 
     Raises:
-        ValueError: The price is not a number, has too many decimals, or equals a value that OUCH
-            reserves for market orders. A result such as ``order.price * 1.01`` is also invalid.
+        ValueError: The price is a plain int, is not a number, has too many decimals, or equals a
+            value that OUCH reserves for market orders. A result such as ``order.price * 1.01`` is
+            also invalid.
     """
     if price is None:
-        return _MARKET
+        return MARKET
     if isinstance(price, PriceUnits):
-        units = price
-    else:
-        try:
-            units = PriceUnits(operator.index(price))  # type: ignore[arg-type]  # numpy's, too
-        except TypeError:
-            if (
-                isinstance(price, CountsUnits)
-                and price
-                and is_unconverted(factor_of(price), decimals)
-            ):
-                error = counts_units_error(price, decimals)
-                hint = f"this assumes that the instrument's prices have {decimals} decimals"
-                raise ValueError(f"{error}; {hint}") from None
-            units = _units_of_text(str(price), decimals)
-        else:
-            if not _has_warned:
-                _warn_of_whole_number(units, decimals)
+        return not_reserved(price, price, decimals)
+    if is_integer(price) and price:
+        raise integer_price_error("price", price, fixed_text(1, decimals))
+    if isinstance(price, CountsUnits) and price and is_unconverted(factor_of(price), decimals):
+        error = counts_units_error(price, decimals)
+        hint = f"this assumes that the instrument's prices have {decimals} decimals"
+        raise ValueError(f"{error}; {hint}")
+    units = with_scale(parse_scaled(str(price), decimals), PRICE_SCALE - decimals)
+    return not_reserved(units, price, decimals)
+
+
+def not_reserved(units: PriceUnits, given: Price, decimals: int) -> PriceUnits:
+    """Return the units, unless OUCH would read them as a market order. Raises: ValueError."""
     if units >= _MARKET_FROM and units in _MARKET_UNITS:
         msg = (
-            f"{_as_given(price)!r} is not a valid price: OUCH reserves this value for market "
+            f"{_as_given(given)!r} is not a valid price: OUCH reserves this value for market "
             "orders; pass None for a market order, or a price below "
             f"{fixed_text(m.PRICE_MARKET_ROUND, decimals, ',')}"
         )
@@ -187,42 +193,21 @@ def price_units(price: Price | None, decimals: int = PRICE_SCALE) -> PriceUnits:
     return units
 
 
-def limit_units(price: Price | None) -> PriceUnits:
-    """The price of an order. Raises: ValueError, also below zero."""
-    units = price_units(price)
+def within_limits(units: PriceUnits, given: Price) -> PriceUnits:
+    """Return the units of a price that is not an offset. Raises: ValueError, also below zero."""
     if not 0 <= units <= _UNITS_MAX:
-        msg = f"{_as_given(price)!r} is not a valid price: it must be above 0 and below 200,000"
+        msg = f"{_as_given(given)!r} is not a valid price: it must be above 0 and below 200,000"
         raise ValueError(msg)
     return units
 
 
-def _as_given(price: Price | None) -> Price | None:
+def is_integer(value: object) -> bool:
+    """Whether a value is an int of Python or NumPy."""
+    return hasattr(value, "__index__")
+
+
+def _as_given(price: Price) -> Price:
     return int(price) if isinstance(price, PriceUnits) else price
-
-
-def _units_of_text(price: str, decimals: int) -> PriceUnits:
-    scaled = parse_scaled(price, decimals)
-    if not 0 <= decimals < PRICE_SCALE:
-        return PriceUnits(scaled)
-    units = ScaledPrice(scaled)
-    units.quantity_scale = PRICE_SCALE - decimals
-    return units
-
-
-def _warn_of_whole_number(units: int, decimals: int) -> None:
-    """By a log line, as test suites turn Python's own warnings into errors."""
-    _has_warned.append(True)
-    meant = fixed_text(units, decimals)
-    logging.getLogger("oms.client").warning(
-        "the integer price %d is read in price units and means %s. If that is intended, pass %s "
-        "or PriceUnits(%d); otherwise pass %s. This warning is logged only once (%s).",
-        units,
-        meant,
-        price_argument(meant, decimals),
-        units,
-        price_argument(units, decimals),
-        with_full_paths("docs/client.md, Prices and quantities"),
-    )
 
 
 def read_in_units(message: type[msgspec.Struct], *fields: str) -> None:
@@ -234,3 +219,13 @@ def read_in_units(message: type[msgspec.Struct], *fields: str) -> None:
 def _getter_in_units(field: property) -> Callable[[msgspec.Struct], PriceUnits]:
     get = field.__get__
     return lambda message: PriceUnits(get(message))
+
+
+def read_rows_in_units(message: type[msgspec.Struct], field: str, *, column: int) -> None:
+    """Make a field that is a list of tuples return PriceUnits in one of its columns."""
+    get = getattr(message, field).__get__
+
+    def read(one: msgspec.Struct) -> list[tuple[object, ...]]:
+        return [(*row[:column], PriceUnits(row[column]), *row[column + 1 :]) for row in get(one)]
+
+    setattr(message, field, property(read))

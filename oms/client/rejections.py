@@ -12,7 +12,6 @@ from msgspec.structs import replace
 
 from oms.client.links import default_names
 from oms.client.orders import Order
-from oms.client.prices import limit_units
 from oms.client.reject_codes import RejectCode, reject_text
 from oms.client.terms import CROSS_OF_TIME, NO_TERMS
 from oms.messages.event_records import Figures
@@ -106,7 +105,7 @@ def _leg_prices(order: Order) -> str:
     """The prices of the limit leg and the stop leg, which the rejection does not contain."""
     legs = [] if order.link is None else order.link.legs
     limits = [leg.price for leg in legs if not (leg.terms.stop_price or leg.terms.is_trailing)]
-    stops = [limit_units(leg.terms.stop_price) for leg in legs if leg.terms.stop_price]
+    stops = [int(leg.terms.stop_price) for leg in legs if leg.terms.stop_price]
     if not (limits and stops):
         return ""
     limit, stop = (price_text(one[0], order.quantity_scale) for one in (limits, stops))

@@ -1,10 +1,10 @@
 """Keeps a replace from asking for another order type, which OUCH cannot change. Pure.
 
-Called by `session.py` and `requests.py` before a replace is sent. The venue would ignore the price
-of such a replace, or reject it and cancel the original order.
+Called by `drafts.py` and `requests.py` before a replace is sent. The venue would ignore the price
+of such a replace, or reject it.
 """
 
-from oms.client.orders import Order, OrderState
+from oms.client.orders import Order
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import Option, Tag
 
@@ -18,10 +18,6 @@ def check_type(replacement: Order, original: Order) -> None:
             raise ValueError(f"{name} is a stop-limit order, so it needs a limit price; {remedy}")
         if original._has_stop_limit is False and _has_new_limit(replacement, original):
             raise ValueError(f"{name} is a stop market order, so its price must be None; {remedy}")
-    peg = replacement.terms.peg.lower()
-    has_known_terms = original.state is OrderState.LIVE or original.original is None
-    if peg and has_known_terms and peg != original.terms.peg.lower():
-        raise ValueError(f"{name} is not a {peg} peg; {remedy}")
 
 
 def stop_options(replacement: Order, original: Order) -> list[Option]:
@@ -44,13 +40,6 @@ def price_to_send(replacement: Order, original: Order) -> int:
     terms = replacement.terms
     is_moved = is_waiting_stop(original) and (terms.stop_price or terms.is_trailing)
     return m.PRICE_MARKET if is_moved and original._has_stop_limit is False else replacement.price
-
-
-def drops_stop_lifetime(replacement: Order, original: Order) -> bool:
-    """Whether a replace turns a waiting stop order with a lifetime into a DAY order."""
-    has_lifetime = bool(original.terms.lives_s) or original._outlives_day
-    is_day_order = replacement.is_open and not replacement.terms.lives_s
-    return has_lifetime and is_day_order and is_waiting_stop(original)
 
 
 def is_waiting_stop(order: Order) -> bool:

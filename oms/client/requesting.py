@@ -10,15 +10,13 @@ from typing import Final, Generic, TypeVar, Unpack, cast
 from oms.bounds import CLIENT_EVENTS_MAX, CLIENT_SILENT_NS
 from oms.client.addresses import Address, read_addresses
 from oms.client.amendments import Changes
-from oms.client.argument_checks import check_strictly
 from oms.client.errors import ClientError, ConnectionLost, EventsOverrun, LoginShared, none_verified
 from oms.client.links import ENTRY_NAME, Link, OrderRequest, bracket_legs, link_requests
 from oms.client.orders import AnyEvent, Order
 from oms.client.prices import Price
-from oms.client.replace_checks import drops_stop_lifetime
+from oms.client.quantities import Quantity
 from oms.client.retrying import Retrying
 from oms.client.session import CLOSED, SHARED, Session, SessionState
-from oms.client.successors import missed_order
 from oms.client.terms import NO_TERMS, Terms
 from oms.messages.enums import Side
 
@@ -74,8 +72,8 @@ class Requesting(ABC, Generic[_Order, _Link]):
         self._be_ready()
 
     def enter(
-        self, symbol: str, side: Side | str, qty: int, price: Price | None, *, tif: str = "DAY",
-        firm: str = "", cl_ord_id: str = "", terms: Terms = NO_TERMS,
+        self, symbol: str, side: Side | str, qty: Quantity, price: Price | None, *,
+        tif: str = "DAY", firm: str = "", cl_ord_id: str = "", terms: Terms = NO_TERMS,
     ) -> _Order:  # fmt: skip
         """Send a new order, and return it without waiting for the acknowledgment.
 
@@ -85,10 +83,11 @@ class Requesting(ABC, Generic[_Order, _Link]):
         Args:
             symbol: The instrument, for example "ALDER".
             side: "BUY", "SELL", "SELL_SHORT" or "SELL_SHORT_EXEMPT", or a `Side`.
-            qty: The quantity, in the instrument's smallest unit (normally one share).
-            price: The limit price as a string or Decimal, such as "90.00", or None for a market
-                order. An int is read in units of 0.0001, so 100 means 0.01. A price is never
-                rounded. For an instrument with fractional quantities, use `price_units`.
+            qty: The number of shares. For an instrument with fractional quantities, it must be a
+                string such as "1.25", or a `QuantityUnits`.
+            price: The limit price of one share as a string or Decimal, such as "90.00", or as
+                `PriceUnits`. None creates a market order. A price is never rounded, and cannot be a
+                plain int.
             tif: The time in force: "DAY", "IOC", "FOK", "AT_THE_OPEN" or "AT_THE_CLOSE". A market
                 order with "DAY" is sent as "IOC", unless it is a stop order.
             firm: The account, up to 4 characters. The default is the session's default account.
@@ -111,7 +110,7 @@ class Requesting(ABC, Generic[_Order, _Link]):
         return order
 
     def bracket(
-        self, symbol: str, side: Side | str, qty: int, price: Price | None, *,
+        self, symbol: str, side: Side | str, qty: Quantity, price: Price | None, *,
         take_profit: Price | None = None, stop_loss: Price | None = None,
         stop_limit: Price | None = None, legs_live_s: int = 0, tif: str = "DAY", firm: str = "",
         cl_ord_id: str = "", terms: Terms = NO_TERMS,
@@ -124,7 +123,7 @@ class Requesting(ABC, Generic[_Order, _Link]):
         Args:
             symbol: The instrument, for example "ALDER".
             side: The side of the entry, as for `enter`.
-            qty: The quantity of each order, in the instrument's smallest unit.
+            qty: The quantity of each order, as for `enter`.
             price: The limit price of the entry as for `enter`, or None for a market order.
             take_profit: The limit price of the take-profit leg.
             stop_loss: The stop price of the stop-loss leg.
@@ -148,10 +147,10 @@ class Requesting(ABC, Generic[_Order, _Link]):
         self._prepare_entry()
         scales = self.session.drafts.scales
         prices = {"take_profit": take_profit, "stop_loss": stop_loss, "stop_limit": stop_limit}
-        if self.session.drafts.strict_prices:
-            check_strictly(terms, scales.scale_of(symbol), **prices)
-        for name, leg_price in prices.items():
-            scales.check_price(symbol.strip(), name, leg_price)
+        take_profit, stop_loss, stop_limit = (
+            None if value is None else scales.price(symbol, name, value)
+            for name, value in prices.items()
+        )
         entry = OrderRequest(
             symbol, side, qty, price, tif=tif, firm=firm, cl_ord_id=cl_ord_id, terms=terms
         )
@@ -203,64 +202,51 @@ class Requesting(ABC, Generic[_Order, _Link]):
         return cast("_Link", link)
 
     def replace(
-        self, order: Order, qty: int, price: Price | None, *, terms: Terms = NO_TERMS
+        self, order: Order, qty: Quantity, price: Price | None, *, terms: Terms | None = None
     ) -> _Order:
-        """Send a request to replace an order, without waiting for the acknowledgment.
+        """Send a request to change an order's quantity and price, without waiting.
 
-        The replacement loses the original order's time priority. It keeps the original order's
-        link, and the time in force "AT_THE_OPEN" or "AT_THE_CLOSE". A stop order and a pegged order
-        keep their type. A market order for an auction becomes a limit order if you pass a price.
+        The replacement keeps the order's other attributes, its expiry time and its `cl_ord_id`, but
+        loses its time priority. It cannot have another order type, except that a market order for
+        an auction becomes a limit order if you pass a price.
 
         Args:
-            order: The order to replace.
-            qty: The new total quantity, including what has already been filled.
-            price: The limit price as a string or Decimal, such as "90.00", or None for a market
-                order for an auction or a stop market order. An int is read in units of 0.0001, so
-                100 means 0.01. A price is never rounded.
-            terms: The attributes of the replacement. Only a stop price, a trail and a peg are
-                inherited, so pass `order.terms` to keep the others. The stop terms of an order that
-                has been triggered are left out. A trailing stop keeps its present stop price,
-                unless you pass a different one. Dropping the lifetime of a stop order logs a
-                warning.
+            order: The order to change, or any earlier version of it.
+            qty: The new total quantity as for `enter`, including what has already been filled.
+            price: The limit price as for `enter`, or None for a market order for an auction or a
+                stop market order.
+            terms: New attributes. They must include all that the order has, except for its stop
+                and its peg. To change or remove a single attribute, use `amend`.
 
         Returns:
-            The replacement, which is a new order object. Its state becomes IGNORED if the original
-            order is not open when the venue receives the request. It also becomes IGNORED if it is
-            invalid. The venue then cancels the original order, unless that is a linked order or a
-            stop order. `why` contains the cause. If the client already knows that the original
-            order is done, the replacement is IGNORED at once: nothing is sent, and no event
-            follows.
+            The replacement, which is a new order object. Its state becomes IGNORED if the venue
+            rejects it, which leaves the original order unchanged, or if the original order is done.
+            `why` contains the cause. If the client already knows that the original order is done,
+            the replacement is IGNORED at once: nothing is sent, and no event follows.
 
         Raises:
-            ValueError: An argument is invalid, or asks for another order type. Nothing was sent.
+            ValueError: An argument is invalid, asks for another order type, or would drop an
+                attribute. Nothing was sent.
             ClientError: The client is closed, cannot reconnect, or has too many unacknowledged
                 requests.
         """
         self._be_ready()
-        replacement = self.session.replace(order, qty, price, terms=terms)
+        replacement = self.session.replace(order, qty, price, terms=terms, now_ns=self._now_ns())
         self._flush()
-        if drops_stop_lifetime(replacement, order):
-            _LOG.warning(
-                "the replace of stop order %d drops its lifetime, so order %d expires at the end of"
-                " the day; pass lives_s in terms, or move the stop with amend",
-                order.urn,
-                replacement.urn,
-            )
         return replacement
 
     def amend(
-        self, order: Order, *, qty: int | None = None, price: Price | None = None,
+        self, order: Order, *, qty: Quantity | None = None, price: Price | None = None,
         **changes: Unpack[Changes],
     ) -> _Order:  # fmt: skip
         """Send a request to change only the named attributes of an order, without waiting.
 
-        Unlike `replace`, it keeps the other attributes, the expiry time and `cl_ord_id`. The order
-        loses its time priority, which a reduction with `cancel` keeps. The venue takes the other
-        values from the order at the moment of the change.
+        The order keeps its other attributes, its expiry time and its `cl_ord_id`. It loses its time
+        priority, which a reduction with `cancel` keeps. The venue takes the other values from the
+        order at the moment of the change.
 
         Args:
-            order: The order to change. If it has been amended, the request applies to its newest
-                version.
+            order: The order to change, or any earlier version of it.
             qty: The new total quantity, including what has already been filled.
             price: The new limit price, as for `enter`.
             changes: New values for `stop_price`, `trail`, `trail_percent`, `peg_offset`,
@@ -268,8 +254,7 @@ class Requesting(ABC, Generic[_Order, _Link]):
                 `Terms`.
 
         Returns:
-            The replacement, as for `replace`. If the venue rejects it, the original order is
-            unchanged.
+            The replacement, as for `replace`.
 
         Raises:
             ValueError: An argument is invalid or unknown, or nothing is named. Nothing was sent.
@@ -282,13 +267,12 @@ class Requesting(ABC, Generic[_Order, _Link]):
         self._flush()
         return replacement
 
-    def cancel(self, order: Order, qty: int = 0) -> None:
+    def cancel(self, order: Order, qty: Quantity = 0) -> None:
         """Send a request to cancel or reduce an order, without waiting for the acknowledgment.
 
         Nothing is sent if the order is already done. If the venue rejects the request, the client
-        receives a `CancelRejected` event. The request follows amendments to the open order, whether
-        they are accepted, rejected or still pending. It does not follow `replace`. If that leaves
-        an order open, the logger "oms.client" gets a warning.
+        receives a `CancelRejected` event. The request follows `replace` and `amend` to the open
+        order, whether they are accepted, rejected or still pending.
 
         Args:
             order: The order to cancel.
@@ -303,12 +287,6 @@ class Requesting(ABC, Generic[_Order, _Link]):
         self._be_ready()
         self.session.cancel(order, qty)
         self._flush()
-        if missed := missed_order(order):
-            _LOG.warning(
-                "the cancel of order %d does not reach order %d, which can still trade after a"
-                " replace; cancel that order too, or change orders with amend",
-                order.urn, missed.urn,
-            )  # fmt: skip
 
     def cancel_all(self) -> list[_Order]:
         """Send a cancel request for every order in `open_orders()`, without waiting.

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from oms.bounds import FIRM_BYTES, OUCH_CL_ORD_ID_BYTES, SYMBOL_BYTES_MAX
 from oms.client.orders import Order
 from oms.client.prices import whole_number
-from oms.client.replace_checks import is_waiting_stop, price_to_send, stop_options
+from oms.client.replace_checks import price_to_send, stop_options
 from oms.client.term_fields import display, term_options
 from oms.client.terms import CROSS_OF_TIME, side_code
 from oms.wire import ouch, soupbin, unchanged_fields
@@ -33,7 +33,7 @@ def enter_packet(order: Order, link: LinkFields | None = None) -> bytes:
         options.append(Option(Tag.FIRM, ascii_field(order.firm, FIRM_BYTES, "firm")))
     min_qty = order.order_qty if order.time_in_force == "FOK" else order.terms.min_qty
     if min_qty:
-        options.append(Option(Tag.MIN_QTY, whole_number(min_qty, "min_qty")))
+        options.append(Option(Tag.MIN_QTY, int(min_qty)))
     options += term_options(order.terms)
     if link is not None:
         options += link.as_options()
@@ -52,15 +52,13 @@ def enter_packet(order: Order, link: LinkFields | None = None) -> bytes:
     return soupbin.unsequenced(ouch.encode(message))
 
 
-def replace_packet(
-    order: Order, original: Order, *, keeps_order: bool = False, zeroed: Collection[Tag] = ()
-) -> bytes:
+def replace_packet(order: Order, original: Order, zeroed: Collection[Tag]) -> bytes:
     """Replace Order. An iceberg that has become smaller than its display quantity displays all."""
     terms = order.terms
     if terms.display_qty == original.terms.display_qty > order.order_qty:
         terms = replace(terms, display_qty=0)
     options = term_options(terms) + stop_options(order, original)
-    if zeroed:
+    if options:
         options = [Option(tag, 0 if tag in zeroed else value) for tag, value in options]
     if order.time_in_force in CROSS_OF_TIME:
         if terms.lives_s:
@@ -72,12 +70,8 @@ def replace_packet(
                 f"the replacement of an {order.time_in_force} limit order needs a limit price; to"
                 " change its type, cancel it and enter a new order"
             )
-    keeps_order = keeps_order or is_waiting_stop(original)
-    if keeps_order or order.time_in_force in CROSS_OF_TIME:
-        cross_type = CROSS_OF_TIME.get(order.time_in_force, m.CROSS_CONTINUOUS)
-        options.append(Option(Tag.CROSS_TYPE, cross_type))
-    if keeps_order:
-        options.append(Option(Tag.KEEP_ORDER, ord("Y")))
+    cross_type = CROSS_OF_TIME.get(order.time_in_force, m.CROSS_CONTINUOUS)
+    options += (Option(Tag.CROSS_TYPE, cross_type), Option(Tag.KEEP_ORDER, ord("Y")))
     if order._unchanged:
         options.append(Option(Tag.UNCHANGED, unchanged_fields.write(order._unchanged)))
     message = m.ReplaceRequest(

@@ -1,39 +1,57 @@
-"""Rejects a decimal price that the venue would read in another unit than the program means.
+"""Converts the prices and quantities of a program's orders with each instrument's units.
 
-Called by `drafts.py` before anything is sent. Pure. A decimal argument is converted with four
-decimals, so it is the price of an instrument's smallest quantity. Programs that compute from
-`price.decimal` rely on that, and others mean the price of a whole share. The market's price shows
-which one is meant. An argument is never converted differently, because a wrong guess would trade.
+Called by `drafts.py` before anything is sent. Pure. `instrument_units.py` decides what a number
+means. This module also rejects a decimal price whose size shows that it was computed in another
+unit. A number is never converted differently because of its size, since a wrong guess would trade.
 """
 
-from collections.abc import Callable
+import operator
+from collections.abc import Callable, Mapping
 from decimal import Decimal
-from typing import Final
+from typing import Final, SupportsIndex, cast
 
-from oms.client.computed_prices import factor_of
+from oms.client.instrument_units import ORDINARY, InstrumentUnits, units_of_scale
 from oms.client.orders import Executed, Order
-from oms.client.prices import NUMBER_MAX, PRICE_SCALE, Price, price_units, whole_number
-from oms.client.terms import NO_TERMS, Terms
-from oms.client.unit_errors import counts_units_error, quantity_advice, wrong_unit_error
+from oms.client.prices import (
+    MARKET,
+    PRICE_SCALE,
+    Price,
+    PriceUnits,
+    ScaledPrice,
+    UnitPrice,
+    is_integer,
+    within_limits,
+)
+from oms.client.quantities import Quantity
+from oms.client.unit_errors import ambiguous_price_error, counts_units_error
+from oms.messages.decimals import parse_scaled
 from oms.wire import extensions
 
 _DISTANCES: Final = ("trail", "peg_offset")
+_QUANTITIES: Final = ("min_qty", "display_qty")
 _PLACEHOLDER_UNITS: Final = 1_000  # An order below 0.10 may really be moved by a factor of 10,000.
 
 
 class Scales:
-    """The quantity scales that the gateway has sent, and the latest known prices, by symbol."""
+    """The units that the gateway has sent, and the latest known prices, by symbol."""
 
     def __init__(self) -> None:
         self.for_printing: dict[str, int] = {}  # The program can add entries.
+        self.units: dict[str, InstrumentUnits] = {}  # An instrument without an entry is ordinary.
+        self.strict_prices = True
         # An in-process market, whose books have plain integers, provides a symbol's quoted price.
         self.quoted_price: Callable[[str], int] = lambda _: 0
         self._scales: dict[str, int] = {}
+        self._stated: dict[str, InstrumentUnits] = {}
         self._prices: dict[str, int] = {}
         self._unconfirmed: set[str] = set()
         self.are_complete = False  # The gateway has sent all scales, so none has to be guessed.
         # The fills of orders before this UserRefNum may precede a split or a change of scale.
         self._first_urns: dict[str, int | None] = {}
+
+    def state_units(self, symbol: str, units: InstrumentUnits) -> None:
+        """Use the units of recorded data, which a quantity scale cannot express."""
+        self.units[symbol] = self._stated[symbol] = units
 
     def begin_connection(self) -> None:
         self._unconfirmed = set(self._scales)
@@ -49,6 +67,7 @@ class Scales:
 
     def _set(self, symbol: str, scale: int, price: int) -> None:
         self._scales[symbol] = self.for_printing[symbol] = scale
+        self.units[symbol] = self._stated.get(symbol) or units_of_scale(scale)
         self._prices[symbol] = price
         self._first_urns[symbol] = None
         self._unconfirmed.discard(symbol)
@@ -59,80 +78,83 @@ class Scales:
         if first_urn is not None and fill.order.urn >= first_urn:
             self._prices[symbol] = fill.last_price
 
-    def scale_of(self, symbol: str) -> int:
-        return self._scales.get(symbol.strip(), 0)
-
-    def quantity(self, symbol: str, name: str, qty: float) -> int:
-        """Return a quantity for the wire. Raises: ValueError."""
-        try:
-            return whole_number(qty, name)
-        except ValueError as error:
-            if scale := self.scale_of(symbol):
-                advice = quantity_advice(symbol.strip(), qty, scale, NUMBER_MAX)
-                raise ValueError(f"{error}; {advice}") from None
-            raise
-
-    def check_computed(self, symbol: str, *, stop_price: object, trail: object) -> None:
-        """Check the stop of a replace, before it is compared with the order's."""
-        _check_computed(stop_price, self.scale_of(symbol), is_distance=False)
-        _check_computed(trail, self.scale_of(symbol), is_distance=True)
-
-    def check_order(self, order: Order, price: Price | None, terms: Terms) -> None:
-        """Check the prices of an order, except for terms that it inherits. Raises: ValueError."""
-        symbol, original = order.symbol.strip(), order.original
+    def note_order(self, order: Order) -> None:
+        symbol = order.symbol.strip()
         if self._first_urns.get(symbol, 0) is None:
             self._first_urns[symbol] = order.urn
-        self.check_price(symbol, "price", price, original.price if original else 0)
-        if terms is NO_TERMS:
+
+    def quantity(self, symbol: str, name: str, qty: Quantity) -> int:
+        """Return a quantity for the wire. Raises: ValueError."""
+        symbol = symbol.strip()
+        return self.units.get(symbol, ORDINARY).read_quantity(symbol, name, qty)
+
+    def price(self, symbol: str, name: str, price: Price | None, former: int = 0) -> PriceUnits:
+        """Return a price for the wire, which replaces one of `former` units. Raises: ValueError."""
+        if price is None:
+            return MARKET
+        symbol = symbol.strip()
+        units = self.units.get(symbol, ORDINARY)
+        if isinstance(price, float | Decimal):
+            self._check_size(symbol, price, former, units)
+        if units is not ORDINARY and not is_integer(price) and not isinstance(price, UnitPrice):
+            self._check_unit(symbol, name, price, units)
+        return within_limits(self._read(symbol, name, price, units), price)
+
+    def terms(
+        self, symbol: str, terms: Mapping[str, object], former_stop: int = 0
+    ) -> dict[str, object]:
+        """Return these terms, with their prices and quantities converted. Raises: ValueError."""
+        symbol, converted = symbol.strip(), dict(terms)
+        units = self.units.get(symbol, ORDINARY)
+        for name, value in terms.items():
+            if not value:  # The term is not set, or `check_stop` rejects it.
+                continue
+            if name in _QUANTITIES:
+                converted[name] = units.read_quantity(symbol, name, cast("Quantity", value))
+            elif name == "stop_price":
+                converted[name] = self.price(symbol, name, cast("Price", value), former_stop)
+            elif name in _DISTANCES:
+                converted[name] = self._distance(symbol, name, cast("Price", value), units)
+        return converted
+
+    def _distance(self, symbol: str, name: str, value: Price, units: InstrumentUnits) -> PriceUnits:
+        distance = self._read(symbol, name, value, units)
+        return distance if name == "peg_offset" else within_limits(distance, value)
+
+    def _read(self, symbol: str, name: str, price: Price, units: InstrumentUnits) -> PriceUnits:
+        if isinstance(price, ScaledPrice) and not self.are_complete:  # No scale contradicts it.
+            self.for_printing.setdefault(symbol, price.quantity_scale)
+            price = PriceUnits(price)
+        elif not self.strict_prices and is_integer(price) and not isinstance(price, PriceUnits):
+            price = PriceUnits(operator.index(cast("SupportsIndex", price)))
+        return units.read_price(symbol, name, price, is_distance=name in _DISTANCES)
+
+    def _market_price(self, symbol: str) -> int:
+        return int(self._prices.get(symbol, 0) or self.quoted_price(symbol))
+
+    def _check_size(
+        self, symbol: str, price: float | Decimal, former: int, units: InstrumentUnits
+    ) -> None:
+        """Python does not let `1.01 * price` be marked, so only its size reveals it."""
+        size = float(price)
+        if size >= _PLACEHOLDER_UNITS / 2 and units.price_decimals:
+            for known in (int(former), self._market_price(symbol)):
+                if known >= _PLACEHOLDER_UNITS and known / 2 <= size <= known * 2:
+                    raise counts_units_error(price, units.price_decimals)
+
+    def _check_unit(self, symbol: str, name: str, price: Price, units: InstrumentUnits) -> None:
+        """Reject a price that is nearer to the market as a result such as `price / 10_000`."""
+        try:
+            counted = parse_scaled(str(price), PRICE_SCALE)
+        except ValueError:
             return
-        for name in ("min_qty", "display_qty"):
-            self.quantity(symbol, name, getattr(terms, name) or 0)
-        for name in _DISTANCES:
-            _check_type(getattr(terms, name), self.scale_of(symbol), is_distance=True)
-        former = original.terms if original else NO_TERMS
-        if terms.stop_price is not former.stop_price:
-            former_stop = price_units(former.stop_price) if former.stop_price else 0
-            self.check_price(symbol, "stop_price", terms.stop_price, former_stop)
-        if _is_decimal(price) or _is_decimal(terms.stop_price):
-            return  # That price has shown the unit of the program's decimals.
-        for name in _DISTANCES:
-            if getattr(terms, name) is not getattr(former, name):
-                self._check_distance(symbol, name, getattr(terms, name))
-
-    def check_price(self, symbol: str, name: str, price: Price | None, former: int = 0) -> None:
-        """Check a price, which replaces one of `former` units. Raises: ValueError."""
-        market, scale = self._prices.get(symbol, 0), self._scales.get(symbol, 0)
-        _check_type(price, scale)
-        # Python does not let `1.01 * price` be marked, so only its size reveals it.
-        if isinstance(price, float | Decimal) and float(price) >= _PLACEHOLDER_UNITS / 2:
-            for known in (int(former), int(market) or self.quoted_price(symbol)):
-                if known >= _PLACEHOLDER_UNITS and known / 2 <= float(price) <= known * 2:
-                    raise counts_units_error(price, PRICE_SCALE - scale)
-        if scale and _is_decimal(price):
-            units, market = int(price_units(price)), int(market)
-            if units > 0 and abs(units - market) >= abs(units / 10**scale - market):
-                raise wrong_unit_error(symbol, name, units, scale, has_market=market > 0)
-
-    def _check_distance(self, symbol: str, name: str, distance: Price) -> None:
-        """The market's price does not reveal a distance's unit, but too many decimals do."""
-        scale = self._scales.get(symbol)
-        if scale and _is_decimal(distance):
-            units = int(price_units(distance))
-            if units and units % 10**scale == 0:
-                raise wrong_unit_error(symbol, name, units, scale)
+        ratio = 10.0 ** (units.price_decimals - PRICE_SCALE) / units.price_factor
+        market = self._market_price(symbol)
+        if counted <= 0 or not market or ratio == 1:
+            return
+        if _factor(counted, market) <= _factor(counted * ratio, market):
+            raise ambiguous_price_error(name, price, symbol, counted, units.price_unit)
 
 
-def _is_decimal(price: Price | None) -> bool:
-    return bool(price) and not hasattr(price, "__index__")
-
-
-def _check_type(price: Price | None, scale: int, *, is_distance: bool = False) -> None:
-    """Report a computed price or a plain integer here, where the advice can use the scale."""
-    _check_computed(price, scale, is_distance=is_distance)
-    if scale and price and not _is_decimal(price):
-        price_units(price, PRICE_SCALE - scale)  # This logs the warning for a plain integer.
-
-
-def _check_computed(price: object, scale: int, *, is_distance: bool) -> None:
-    if isinstance(price, float | Decimal) and price and factor_of(price):
-        raise counts_units_error(price, PRICE_SCALE - scale, is_distance=is_distance)
+def _factor(one: float, other: float) -> float:
+    return max(one / other, other / one)

@@ -1,7 +1,7 @@
 """Finds the order that a request is for, if the caller's order object is outdated.
 
-Called by the session and by `requesting.py`. Pure. An amendment continues its order, so a request
-follows amendments. It does not follow `replace`, whose result is a separate order to the caller.
+Called by the session. Pure. A replacement continues its order, so a request for any version of an
+order applies to the open one.
 """
 
 from typing import Final
@@ -16,13 +16,13 @@ def candidates(order: Order) -> list[Order]:
 
     At most one of them is open at the venue when the next request arrives there.
     """
-    while order.is_amendment and order.original and order.state in _NOT_ACCEPTED:
+    while order.original and order.state in _NOT_ACCEPTED:
         order = order.original
-    while order.replaced_by and order.replaced_by.is_amendment:
+    while order.replaced_by:
         order = order.replaced_by
     found = [order]
     for version in found:
-        found.extend(one for one in version._replacements if one.is_amendment)
+        found.extend(version._replacements)
     return found
 
 
@@ -40,15 +40,3 @@ def pass_on_amendments(rejected: Order) -> None:
         amendment.original, amendment._unchanged = standing, sent._unchanged
         amendment.order_qty = amendment.leaves_qty = sent.order_qty
         amendment.price, amendment.terms, amendment._expiry = sent.price, sent.terms, sent._expiry
-
-
-def missed_order(order: Order) -> Order | None:
-    """The open order that a cancel of this object does not reach because of a `replace`."""
-    versions = candidates(order)
-    last = versions[0]
-    while last.original and last.state is OrderState.IGNORED:
-        last = last.original
-    while last.replaced_by:
-        last = last.replaced_by
-    others = (last, *(one for version in versions for one in version._replacements))
-    return next((one for one in others if one.is_open and one not in versions), None)

@@ -36,8 +36,8 @@ def side_code(side: Side | str) -> int:
 class Terms(msgspec.Struct, frozen=True):
     """The optional attributes of an order, for the `terms` argument of `enter` and `replace`.
 
-    A price is a string such as "95.00", a Decimal, or an int in price units (0.0001). A quantity is
-    in the instrument's smallest unit.
+    A price is a string such as "95.00", a Decimal, or a `PriceUnits`. A quantity is written as
+    for `enter`. The terms of an `Order` have both in units.
 
     Attributes:
         min_qty: The order is canceled if it would trade less than this quantity on entry.
@@ -62,8 +62,8 @@ class Terms(msgspec.Struct, frozen=True):
             seen, in place of `trail`. It is a string such as "1.5", with at most four decimals.
     """
 
-    min_qty: int = 0
-    display_qty: int = 0
+    min_qty: int | str = 0
+    display_qty: int | str = 0
     is_hidden: bool = False
     is_post_only: bool = False
     lives_s: int = 0

@@ -1,72 +1,80 @@
-"""Words the errors for a price or quantity in the wrong unit. Pure.
+"""Words the errors for a price or quantity whose unit is wrong or ambiguous. Pure.
 
-Each error names an argument that the client accepts for the instrument, and what it would send.
-`scale` is the instrument's quantity scale, and `decimals` is the number of decimals of its prices.
+Each error names the arguments that are accepted for the instrument, and what each would send.
+`decimals` is the number of decimals of the instrument's prices, and `unit` is the size of one unit
+as a decimal text.
 """
 
 from decimal import Decimal
-from typing import Final
 
-from oms.client.computed_prices import factor_of
-from oms.messages.decimals import fixed_text, parse_scaled
-from oms.messages.printing import price_text
-
-_WIRE_DECIMALS: Final = 4
-_MARKUP_MAX: Final = 2
+from oms.messages.decimals import fixed_text, in_own_context
 
 
-def price_argument(price: object, decimals: int) -> str:
-    """Return what a program writes to send this decimal price."""
-    return f'"{price}"' if decimals == _WIRE_DECIMALS else f'price_units("{price}", {decimals})'
-
-
-def counts_units_error(
-    price: float | str | Decimal, decimals: int, *, is_distance: bool = False
-) -> ValueError:
-    """A distance such as `price / 100` can be 1% in units, but a limit price cannot."""
-    written = f"{float(price):.{decimals}f}"
-    if not is_distance and 1 / _MARKUP_MAX < factor_of(price) * 10**decimals < _MARKUP_MAX:
-        return ValueError(
-            f"{price} would be read as the price of the instrument's smallest quantity; pass"
-            f" price_units(round(value, {decimals}), {decimals}) for {written}"
-        )
+def counts_units_error(price: float | str | Decimal, decimals: int) -> ValueError:
+    places = max(decimals, 0)
+    written = f"{float(price):.{places}f}"
     counted = round(float(price), 0) / 10**decimals
     return ValueError(
         f"{price} appears to count price units, but would be read as a decimal price; pass"
-        f" PriceUnits(round(value)) for {counted:.{decimals}f}, or"
-        f" {price_argument(written, decimals)} for {written}"
+        f' PriceUnits(round(value)) for {counted:.{places}f}, or "{written}" for {written}'
     )
 
 
-def integer_price_error(name: str, price: object, scale: int) -> ValueError:
-    decimals = _WIRE_DECIMALS - scale
+def integer_price_error(name: str, price: object, unit: str) -> ValueError:
     return ValueError(
-        f"{name}={price} is an integer, which strict_prices does not allow; pass"
-        f" {price_argument(price, decimals)} for that price, or PriceUnits({price}) for units of"
-        f" {fixed_text(1, decimals)}"
+        f"{name}={price} is a plain integer, which may count currency or price units; pass"
+        f' "{price}" for a price of {price}, or PriceUnits({price}) for {_times(price, unit)}'
     )
 
 
-def wrong_unit_error(
-    symbol: str, name: str, units: int, scale: int, *, has_market: bool = True
+def integer_money_error(name: str, amount: object) -> ValueError:
+    counted = _times(amount, "0.0001")
+    return ValueError(
+        f"{name}={amount} is a plain integer, which may count currency or the units of 0.0001 that"
+        f' queries return; pass "{amount}" for {amount}, or "{counted}" for {counted}'
+    )
+
+
+def quantity_error(name: str, qty: object, symbol: str, unit: str) -> ValueError:
+    return ValueError(
+        f"{name}={qty} may count shares or the smallest quantity of {symbol}, which is {unit}; pass"
+        f' "{qty}" for {qty} shares, or QuantityUnits({qty}) for {_times(qty, unit)}'
+    )
+
+
+def limit_error(name: str, limit: int, symbol: str, scale: int) -> ValueError:
+    return ValueError(
+        f"{name}={limit} may count shares, but a quantity limit counts the smallest quantity of"
+        f" each instrument; pass QuantityUnits({limit * 10**scale}) to allow {limit} {symbol}, or"
+        f" QuantityUnits({limit}) to allow {fixed_text(limit, scale)}"
+    )
+
+
+def ambiguous_price_error(
+    name: str, price: object, symbol: str, units: int, unit: str
 ) -> ValueError:
-    given, sent = price_text(units), price_text(units, scale)
-    advice = f"PriceUnits({units}) for {sent}"
-    if rounded := round(units, -scale):
-        nearest = price_text(rounded)
-        advice = f"{price_argument(nearest, _WIRE_DECIMALS - scale)} for {nearest}, or {advice}"
-    if not has_market:
-        advice += " (the client received no market price at its login, so it cannot infer the unit)"
+    """The price is far from the market, but near it if it is taken as `units`."""
     return ValueError(
-        f"{name} {given} would be sent as {sent}, because {symbol} has a quantity scale of {scale};"
-        f" pass {advice}"
+        f"{name}={price} may be the price of one share or of the smallest quantity of {symbol};"
+        f" pass PriceUnits({_units_in(price, unit)}) for {price}, or PriceUnits({units}) for"
+        f" {_times(units, unit)}"
     )
 
 
-def quantity_advice(symbol: str, qty: object, scale: int, units_max: int) -> str:
-    advice = f"{symbol} has a quantity scale of {scale}, so 1 means {fixed_text(1, scale)}"
-    try:
-        units = parse_scaled(str(qty), scale)
-    except ValueError:
-        return advice
-    return f"{advice}; pass {units} for {qty}" if 0 < units <= units_max else advice
+def other_unit_error(name: str, text: str, units: int, symbol: str, unit: str) -> ValueError:
+    """A price that is `text` with its own decimals is `units` for an instrument with others."""
+    return ValueError(
+        f"{name}={text} would be sent as {_times(units, unit)}, because it was converted with other"
+        f' decimals than those of {symbol}; pass "{text}" for {text}, or PriceUnits({units}) for'
+        f" {_times(units, unit)}"
+    )
+
+
+@in_own_context
+def _times(count: object, unit: str) -> str:
+    return f"{(Decimal(str(count)) * Decimal(unit)).normalize():f}"
+
+
+@in_own_context
+def _units_in(price: object, unit: str) -> int:
+    return round(Decimal(str(price)) / Decimal(unit))

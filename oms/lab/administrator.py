@@ -6,7 +6,9 @@ import msgspec
 
 from oms.admin.requests import RequestRefused
 from oms.admin.session import AdminSession
-from oms.errors import CommandRejected
+from oms.client.prices import PriceUnits
+from oms.client.quantities import QuantityUnits
+from oms.errors import CommandRejected, InvalidArgument
 from oms.lab.venue import NODE_ID, Venue
 from oms.messages import link
 from oms.messages.commands import Login
@@ -97,6 +99,14 @@ class MarketHost:
         """Run a verb of `oms admin`; returns what it prints. Raises: SettingsError."""
         from oms.cli.admin import administrator as cli  # noqa: PLC0415 - it takes long
 
+        for word in words:
+            if isinstance(word, PriceUnits | QuantityUnits):
+                raise InvalidArgument(
+                    what=f"{word!r} counts units, which a command would read as a decimal number",
+                    why="the arguments of a command are texts",
+                    do="pass a decimal string such as `price.text`, or use `Market.administrator`",
+                    read="docs/prices.md",
+                )
         line = [str(word) for word in words]
         if line and not cli.asks_for_help(line):
             self._check_command(line[0])

@@ -11,10 +11,13 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final, Self, TypeVar
 from weakref import WeakSet
 
+from msgspec.structs import astuple
+
 from oms.admin.reserved_account import check_robots
 from oms.admin.samples import GUEST, GUEST_FIRM, demo_config, with_logins
 from oms.client.aio import AsyncClient
 from oms.client.blocking import BlockingOrder, Client
+from oms.client.instrument_units import InstrumentUnits
 from oms.client.market_data import MarketData
 from oms.config import VenueConfig, venue_config
 from oms.errors import InvalidArgument
@@ -207,9 +210,7 @@ class Market(FaultInjection):
                 cache=cache, progress=progress, **options,
             )  # fmt: skip
 
-    def client(
-        self, user: str = GUEST, *, from_seq: int = 1, strict_prices: bool = False
-    ) -> Client:
+    def client(self, user: str = GUEST, *, from_seq: int = 1, strict_prices: bool = True) -> Client:
         """Log in and return a blocking client, whose waits advance simulated time.
 
         Args:
@@ -224,7 +225,7 @@ class Market(FaultInjection):
         Raises:
             InvalidArgument: The user does not exist, or has no account.
         """
-        self._check_client(user)
+        self._check_user(user)
         client = Client.connect(
             ADDRESS, user, "", from_seq=from_seq, outside=self, strict_prices=strict_prices
         )
@@ -233,9 +234,13 @@ class Market(FaultInjection):
 
     def _inform(self, client: Client | AsyncClient) -> None:
         """Give a new client what it needs to print prices, and to check their units."""
+        scales, scaled = client.session.drafts.scales, self._scaled_units()
+        scales.quoted_price = self._quoted_price
         for one in self._venue.directory.views.instruments:
-            client.quantity_scales[one.symbol.strip("\0 ")] = one.quantity_scale
-        client.session.drafts.scales.quoted_price = self._quoted_price
+            symbol = one.symbol.strip("\0 ")
+            client.quantity_scales[symbol] = one.quantity_scale
+            if scaled is not None:
+                scales.state_units(symbol, InstrumentUnits(*astuple(scaled)))
 
     def _quoted_price(self, symbol: str) -> int:
         """The best bid, or 0 unless an offer near it shows that the bid is realistic."""
@@ -245,9 +250,6 @@ class Market(FaultInjection):
             return 0
         is_quoted = book.bids and book.asks and book.asks[0].price <= 2 * book.bids[0].price
         return book.bids[0].price if is_quoted else 0
-
-    def _check_client(self, user: str) -> None:
-        self._check_user(user)
 
     def _check_user(self, user: str) -> None:
         check_user(user, self._venue.directory.views)
@@ -286,7 +288,7 @@ class Market(FaultInjection):
         return self._host.run(*words)
 
     async def async_client(
-        self, user: str = GUEST, *, from_seq: int = 1, strict_prices: bool = False
+        self, user: str = GUEST, *, from_seq: int = 1, strict_prices: bool = True
     ) -> AsyncClient:
         """Log in and return an asyncio client. Call this in a coroutine that `run_async` runs.
 
@@ -302,7 +304,7 @@ class Market(FaultInjection):
         Raises:
             InvalidArgument: The user does not exist, or has no account.
         """
-        self._check_client(user)
+        self._check_user(user)
         client = await AsyncClient.connect(
             ADDRESS, user, "", from_seq=from_seq, strict_prices=strict_prices, tls=False
         )

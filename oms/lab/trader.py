@@ -141,7 +141,7 @@ class Trader(Member):
         legs = [self._limit_order(number, side, qty, take_profit, day)] if take_profit else []
         if stop_loss:
             stop = self._limit_order(number + len(legs), side, qty, 0, day)
-            legs.append(replace(stop, ord_type=OrdType.STOP.value, stop_price=stop_loss))
+            legs.append(replace(stop, ord_type=OrdType.STOP.value, stop_price=int(stop_loss)))
         return legs
 
     def _link(self, orders: list[NewOrder], *, has_entry: bool) -> None:
@@ -172,7 +172,7 @@ class Trader(Member):
     ) -> NewOrder:
         return NewOrder(
             self._session_id, self._epoch, self._client_seq, _FOREVER, OUCH_POLICY, number,
-            self._account_id, self._instrument_id, side, _LIMIT, tif, qty, price, name, b"",
+            self._account_id, self._instrument_id, side, _LIMIT, tif, qty, int(price), name, b"",
             _SHOWN, _PRINCIPAL, _NO, _NO,
         )  # fmt: skip
 

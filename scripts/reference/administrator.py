@@ -40,8 +40,11 @@ class Administrator(Performer):
     """Administers a venue with the rights of its owner.
 
     Get an instance from `oms.local.LocalVenue.administrator` or `oms.lab.Market.administrator`.
-    Each method corresponds to a command of `oms admin`. Amounts are passed as a decimal string, an
-    int or a Decimal, and never as a float. Queries return integers in units of 0.0001.
+    Each method corresponds to a command of `oms admin`. Pass money and prices as a decimal string
+    or a Decimal, and never as a float or a plain int. Queries return money as integers in units of
+    0.0001, and prices as `oms.client.PriceUnits`, which you can pass back. A number of shares can
+    be an int, unless the instrument has fractional quantities. If any instrument has those, pass a
+    quantity limit as `oms.client.QuantityUnits`.
 
     Raises:
         InvalidField: An argument is invalid, or names something that does not exist. Its `field` is

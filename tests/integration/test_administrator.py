@@ -8,7 +8,7 @@ from oms.client import Client
 
 def test_a_trader_is_added_and_trades_after_a_failover_and_a_reset(venue):
     admin = venue.administrator
-    added = admin.add_trader("TYPED", cash=1_000)
+    added = admin.add_trader("TYPED", cash="1000")
     with Client.connect(venue.gateway_addresses, added.user, added.password) as client:
         client.enter("ALDER", "BUY", 1, "100").outcome(timeout=10)
         (order,) = admin.orders(added.user, linearizable=True).orders
@@ -17,7 +17,7 @@ def test_a_trader_is_added_and_trades_after_a_failover_and_a_reset(venue):
         assert admin.orders(added.user).orders == []
     venue.start()
     admin.reset()  # This logs in as another administrator.
-    assert admin.deposit(added.account, 5).is_repeat is False
+    assert admin.deposit(added.account, "5").is_repeat is False
     assert admin.account(added.account).cash == 50_000
     key = admin.add_api_key(added.user)
     assert key.key_id in [one.public for one in admin.credentials(added.user).credentials]
@@ -30,7 +30,7 @@ def test_the_reports_agree_after_a_reset_has_undone_a_split_and_decimal_places(v
     admin = venue.administrator
     venue.reset()
     first = admin.directory().instruments
-    added = admin.add_trader("SPLIT", cash=10_000, shares={"ALDER": 7})
+    added = admin.add_trader("SPLIT", cash="10000", shares={"ALDER": 7})
     with Client.connect(venue.gateway_addresses, added.user, added.password) as client:
         client.enter("ALDER", "SELL", 2, "108").outcome(timeout=10)
         client.enter("ALDER", "BUY", 3, "108").outcome(timeout=10)

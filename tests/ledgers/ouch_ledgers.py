@@ -155,7 +155,8 @@ class PythonLedger(SoupLedger):
         self._flush()
 
     def replace(self, key: int, qty: int) -> None:
-        self._session.replace(self._open_order(key), qty, PriceUnits(self.orders[key][1]))
+        price = PriceUnits(self.orders[key][1])
+        self._session.replace(self._open_order(key), qty, price, now_ns=0)
         self._flush()
 
     def _open_order(self, urn: int) -> o.Order:

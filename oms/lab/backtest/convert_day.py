@@ -63,16 +63,9 @@ def convert_day(
             zip(given, recordings.items(), strict=True), 1
         )
     ]
-    rescaled = tuple(
-        name
-        for (name, shared), alone in zip(recordings.items(), given.values(), strict=True)
-        if shared.units != alone.units
-    )
     has_us_stock = any(one.is_us_stock or one.is_nasdaq for one in recordings.values())
     is_utc_by_default = not time_zone and listings[0].recorded.time_zone in _UTC_NAMES
-    return _prepared(
-        listings, rescaled, bar, has_us_stock_in_utc=has_us_stock and is_utc_by_default
-    )
+    return _prepared(listings, bar, has_us_stock_in_utc=has_us_stock and is_utc_by_default)
 
 
 def _read(
@@ -209,9 +202,7 @@ def _on_one_day(recordings: dict[str, Recording]) -> dict[str, Recording]:
     return dict(zip(found, scaled, strict=True))
 
 
-def _prepared(
-    listings: list[Listing], rescaled: tuple[str, ...], bar: Bar, *, has_us_stock_in_utc: bool
-) -> PreparedDay:
+def _prepared(listings: list[Listing], bar: Bar, *, has_us_stock_in_utc: bool) -> PreparedDay:
     spans = [(one.recorded.midnight_ns, one.recorded.messages["time_ns"]) for one in listings]
     tape, counts = tape_of(listings, bar=bar)
     plan = VenuePlan(
@@ -220,7 +211,6 @@ def _prepared(
         time_zone=listings[0].recorded.time_zone,
         opens_ns=min(midnight + max(0, int(times[0]) - BEFORE_NS) for midnight, times in spans),
         has_halts=any(one.halts for one in counts),
-        rescaled=rescaled,
     )
     venue, _ = plan.open(fees={})
     alone, agreements = compare(venue.engine.snapshot(), tape.copy(), listings, counts, bar=bar)

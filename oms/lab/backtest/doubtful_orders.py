@@ -1,13 +1,14 @@
-"""The warnings about orders that probably did not do what the strategy intended. Pure.
+"""Finds the orders that probably did not do what the strategy intended. Pure.
 
-Called by `run_of.py`. The orders have the columns of `runner.Record`, in which a market order has
-the price 0.
+Called by `run_of.py`. An incomplete market order gets a warning, and a limit in the wrong unit is
+an error. The orders have the columns of `runner.Record`, in which a market order has the price 0.
 """
 
 from typing import Final
 
 import numpy as np
 
+from oms.errors import InvalidArgument
 from oms.lab.backtest.day_state import DayState
 from oms.lab.backtest.valuation import Contract
 from oms.lab.performance import CANCELED, OPEN, REJECTED
@@ -22,6 +23,7 @@ _MARKET_STOPS: Final = (OrdType.STOP, OrdType.TRAILING_STOP)
 
 
 def order_warnings(day: DayState, orders: Rows) -> list[str]:
+    """Raises: InvalidArgument for a limit whose size suggests another unit."""
     texts = []
     for contract in day.contracts:
         is_own = orders["instrument_id"] == contract.instrument.instrument_id
@@ -29,7 +31,8 @@ def order_warnings(day: DayState, orders: Rows) -> list[str]:
             texts += _incomplete(day, contract, orders[is_own & (orders["price"] == 0)])
             far = orders[is_own & _is_far(day, contract, orders) & (orders["state"] != REJECTED)]
             if len(far):
-                texts += _far_through(day, contract, far) + _far_behind(day, contract, far)
+                _check_far_through(day, contract, far)
+                _check_far_behind(day, contract, far)
     return texts
 
 
@@ -76,7 +79,7 @@ def _incomplete(day: DayState, contract: Contract, orders: Rows) -> list[str]:
     return [text]
 
 
-def _far_through(day: DayState, contract: Contract, orders: Rows) -> list[str]:
+def _check_far_through(day: DayState, contract: Contract, orders: Rows) -> None:
     """Of the limits far from the midpoint, find those that are also far through the other side."""
     instrument = contract.instrument
     best = day.undisturbed.best(instrument.instrument_id)
@@ -86,13 +89,13 @@ def _far_through(day: DayState, contract: Contract, orders: Rows) -> list[str]:
     midpoints = day.midpoints(instrument.instrument_id).at(orders["time_ns"])
     market = np.where(opposite > 0, opposite, midpoints)
     is_through = np.where(is_buy, prices / market, market / prices) > PRICE_RATIO_MAX
-    return _limit_warning(day, contract, orders[is_through], market[is_through], "through")
+    _reject_limits(day, contract, orders[is_through], market[is_through], "through")
 
 
-def _far_behind(day: DayState, contract: Contract, orders: Rows) -> list[str]:
+def _check_far_behind(day: DayState, contract: Contract, orders: Rows) -> None:
     """Find the far passive limits that a price in currency or swapped arguments would explain.
 
-    Other such limits have no warning, because a strategy may rest orders far away on purpose.
+    Other such limits are accepted, because a strategy may rest orders far away on purpose.
     """
     instrument = contract.instrument
     midpoints = day.midpoints(instrument.instrument_id).at(orders["time_ns"])
@@ -101,25 +104,26 @@ def _far_behind(day: DayState, contract: Contract, orders: Rows) -> list[str]:
     is_swapped = np.isclose(lots, midpoints / instrument.tick, rtol=MEANT_WITHIN)
     is_behind = (midpoints - orders["price"]) * orders["side"] > 0
     is_mistaken = is_behind & (is_currency | is_swapped)
-    return _limit_warning(day, contract, orders[is_mistaken], midpoints[is_mistaken], "from")
+    _reject_limits(day, contract, orders[is_mistaken], midpoints[is_mistaken], "from")
 
 
-def _limit_warning(
+def _reject_limits(
     day: DayState, contract: Contract, orders: Rows, market: Floats, relation: str
-) -> list[str]:
+) -> None:
     instrument, units, count = contract.instrument, contract.units, len(orders)
     if not count:
-        return []
+        return
 
     def in_currency(price: float) -> str:
         return np.format_float_positional(units.price(float(price)), precision=12, trim="-")
 
-    text = (
-        f"{count:,} order{'s' * (count != 1)} in {instrument.symbol} had a limit far {relation} "
-        f"the market, first at {day.time_text(int(orders['time_ns'][0]))}, to "
+    raise InvalidArgument(
+        what=f"{count:,} order{'s' * (count != 1)} in {instrument.symbol} had a limit far "
+        f"{relation} the market, so the backtest has no result",
+        why=f"the first, at {day.time_text(int(orders['time_ns'][0]))}, was to "
         f"{'buy' if orders['side'][0] > 0 else 'sell'} at {in_currency(orders['price'][0])} "
-        f"with the market at {in_currency(market[0])}; "
-        "check the unit of the price (a strategy counts ticks of "
-        f"{in_currency(instrument.tick)}) and the order of the arguments"
+        f"with the market at {in_currency(market[0])}",
+        do=f"give a strategy's price in ticks of {in_currency(instrument.tick)}, as in "
+        "round(price / s.tick), and before the quantity; for a market order, pass None",
+        read="docs/reference/backtest-results.md",
     )
-    return [text]

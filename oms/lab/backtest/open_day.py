@@ -123,7 +123,7 @@ def _open_recording(
     instruments = tuple(one.instrument for one in plan.listed)
     return kind(
         venue, tape, config, latency_ms, instruments, undisturbed, plan.units, terms=terms,
-        timelines=prepared.timelines, rescaled=plan.rescaled,
+        timelines=prepared.timelines,
     )  # fmt: skip
 
 

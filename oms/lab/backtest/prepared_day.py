@@ -32,7 +32,6 @@ class VenuePlan(msgspec.Struct, frozen=True):
     time_zone: str
     opens_ns: int
     has_halts: bool
-    rescaled: tuple[str, ...]  # The instruments that would have other units on their own.
 
     def open(self, fees: Mapping[str, Decimal]) -> tuple[Venue, VenueConfig]:
         """Create the venue, and log in the senders of the recorded messages."""

@@ -17,6 +17,7 @@ from typing import Final, NoReturn
 from oms._core.engine import Strategy, Tape
 from oms.admin.samples import GUEST, GUEST_FIRM
 from oms.client.blocking import Client
+from oms.client.prices import PriceUnits
 from oms.config import VenueConfig
 from oms.errors import CommandRejected, InvalidArgument
 from oms.lab.awake import awake
@@ -92,7 +93,7 @@ class RecordedDay(Market):
         self, venue: Venue, tape: Tape, config: VenueConfig,
         latency_ms: float | tuple[float, float], instruments: tuple[DayInstrument, ...],
         undisturbed: Undisturbed, units: Units, *, terms: tuple[Terms, ...] = (),
-        timelines: Mapping[int, Timeline] | None = None, rescaled: tuple[str, ...] = (),
+        timelines: Mapping[int, Timeline] | None = None,
     ) -> None:  # fmt: skip
         self.config = config
         # The venue's clock is behind the strategy's by the delay back, and commands take the whole
@@ -102,7 +103,6 @@ class RecordedDay(Market):
         venue.lag(self._delays.back_ns)
         self.instruments = instruments
         self.units = units
-        self._rescaled = rescaled
         self.agreements = undisturbed.agreements
         self._undisturbed = undisturbed
         self.terms = terms or tuple(terms_of_a_venue(one, units) for one in instruments)
@@ -154,14 +154,14 @@ class RecordedDay(Market):
         return self._venue.tape
 
     @property
-    def best(self) -> tuple[int, int]:
-        """The best bid and the best ask, in units of 0.0001, not counting your own orders.
+    def best(self) -> tuple[PriceUnits, PriceUnits]:
+        """The best bid and the best ask as `PriceUnits`, not counting your own orders.
 
         The prices are as old as the delay from the venue. The price of an empty side is 0.
         """
         tape = self._seen_venue.tape
         assert tape is not None, "it was given one"
-        return tape.bid, tape.ask
+        return PriceUnits(tape.bid), PriceUnits(tape.ask)
 
     @property
     def _seen_venue(self) -> Venue:
@@ -313,26 +313,6 @@ class RecordedDay(Market):
     def _scaled_units(self) -> Units | None:
         scale = self.instruments[0].quantity_scale
         return None if self.units == Units(USUAL_DECIMALS - scale, scale) else self.units
-
-    def _check_client(self, user: str) -> None:
-        """A client counts the venue's units, so another instrument can change what it orders."""
-        super()._check_client(user)
-        if not self._rescaled:
-            return
-        text = (
-            f"the other instruments change the units of {', '.join(self._rescaled)}, so a client's "
-            f"quantity 1 means {self.units.quantity_text(1)} and its integer price 1 means "
-            f"{self.units.price_text(1)}"
-        )
-        if any(not one.inferred for one in self.terms if one.symbol in self._rescaled):
-            raise InvalidArgument(
-                what="a client cannot trade this day with the stated tick and lot",
-                why=text,
-                do="use day.backtest, which counts each instrument's own ticks and lots, or omit "
-                "tick= or lot= and convert the client's numbers with day.units",
-                read="docs/reference/backtest-instruments.md, Several instruments in a backtest",
-            )
-        warnings.warn(text, BacktestWarning, stacklevel=3)
 
     def _session_of(self, user: str) -> SessionView:
         self._check_user(user)

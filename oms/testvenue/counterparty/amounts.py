@@ -6,6 +6,7 @@ Nothing is rounded, except that a percentage of an order is rounded down to whol
 from decimal import Decimal
 
 from oms.bounds import ORDER_QTY_MAX, PRICE_MAX
+from oms.client.instrument_units import units_of_scale
 from oms.messages import words
 from oms.messages.decimals import decimal_text, to_price, to_quantity, to_units
 from oms.messages.views import Directory, InstrumentView
@@ -20,7 +21,9 @@ WHOLE = to_units("100", "percentage")
 def quantity_of(amount: Amount, instrument: InstrumentView) -> int:
     """Convert a positive number of shares. Raises: InvalidArgument."""
     try:
-        qty = to_quantity(str(amount), "quantity", instrument.quantity_scale)
+        units = units_of_scale(instrument.quantity_scale)
+        text = units.quantity_as_text(instrument.symbol, "quantity", amount)
+        qty = to_quantity(text, "quantity", instrument.quantity_scale)
     except ValueError as error:
         raise invalid("the quantity is invalid", str(error)) from None
     if not 0 < qty <= ORDER_QTY_MAX:
@@ -32,7 +35,9 @@ def quantity_of(amount: Amount, instrument: InstrumentView) -> int:
 def price_of(amount: Amount, instrument: InstrumentView) -> int:
     """Convert a positive price. Raises: InvalidArgument."""
     try:
-        units = to_price(str(amount), "price", instrument.quantity_scale)
+        scale = instrument.quantity_scale
+        text = units_of_scale(scale).price_as_text(instrument.symbol, "price", amount)
+        units = to_price(text, "price", scale)
     except ValueError as error:
         raise invalid("the price is invalid", str(error)) from None
     if not 0 < units <= PRICE_MAX:

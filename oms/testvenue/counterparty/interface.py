@@ -25,8 +25,9 @@ class Counterparty:
     """The other side of your orders, which a test controls.
 
     Use the fixture `venue_counterparty`, `LocalVenue.counterparty` or `Market.counterparty` to get
-    one. Quantities are in shares, and prices are in units of the currency. Both can be integers,
-    decimal strings or `Decimal`. Use each instance from one thread only.
+    one. A price is a decimal string, a `Decimal` or a `PriceUnits`. A quantity is a number of
+    shares or a `QuantityUnits`, and can be a plain int unless the instrument has fractional
+    quantities. Use each instance from one thread only.
     """
 
     def __init__(self, actions: Actions) -> None:

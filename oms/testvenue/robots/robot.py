@@ -21,9 +21,9 @@ from oms.client.blocking import Client
 from oms.client.errors import LoginRejected, SessionClosed
 from oms.client.orders import Order
 from oms.client.outside import Trust
+from oms.client.quantities import QuantityUnits
 from oms.client.recording import ConnectionRecorder
 from oms.client.session import SessionState
-from oms.client.successors import missed_order
 from oms.client.terms import NO_TERMS, Terms
 from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS, start_timeout_s
 from oms.messages.enums import EventKind, Side
@@ -149,11 +149,7 @@ class Robot(ABC):
     def withdraw(self) -> None:
         """Cancel all open orders."""
         with contextlib.suppress(SessionClosed):
-            for order in self.client.session.orders.open_orders():
-                if missed_order(order):  # Its replacement is canceled next, so no warning is due.
-                    self.client.session.cancel(order, 0)
-                else:
-                    self.client.cancel(order)
+            self.client.cancel_all()
 
     def cancel(self, order: Order) -> None:
         """Cancel one order, unless the day is over."""
@@ -222,7 +218,7 @@ class Robot(ABC):
         terms: Terms = NO_TERMS,
     ) -> Order:
         """Send a new order and note the time."""
-        order = self.client.enter(symbol, side, qty, price, tif=tif, terms=terms)
+        order = self.client.enter(symbol, side, QuantityUnits(qty), price, tif=tif, terms=terms)
         self.entered.append(order.urn)
         self._sent_qty[order.urn] = qty
         self._note_sent(order)
@@ -230,7 +226,7 @@ class Robot(ABC):
 
     def replace(self, order: Order, qty: int, price: int) -> Order:
         """Send a replace and note the time. Nothing is sent if `order` has already ended."""
-        replacement = self.client.replace(order, qty, price)
+        replacement = self.client.replace(order, QuantityUnits(qty), price)
         if replacement.state is not o.OrderState.IGNORED:
             self._note_sent(replacement)
         return replacement
@@ -270,6 +266,8 @@ class Robot(ABC):
                 self._close(order.urn)
             case o.CancelRejected(order=order):
                 self._write(_K.CANCEL_REJECTED, order, 0)
+                if event.replacement is not None:  # The robot has given up the original's price.
+                    self.cancel(order)
             case o.DayBegan():  # The client has logged in again by itself.
                 self.new_day.set()
                 return

@@ -93,13 +93,13 @@ def test_one_order_is_canceled_by_its_id(market, admin):
 def test_a_deposit_with_a_key_is_applied_once(admin):
     before = admin.account("GST").cash
     assert admin.deposit("GST", "5000.00", key=17).is_repeat is False
-    assert admin.deposit("GST", 5000, key=17).is_repeat is True
+    assert admin.deposit("GST", "5000", key=17).is_repeat is True
     assert admin.account("GST").cash == before + 50_000_000
 
 
 def test_the_other_operations_have_their_effects(admin):
     participant = admin.add_participant("HARBOR").participant_id
-    account_id = admin.add_account("HRB", participant="HARBOR", cash=100).account_id
+    account_id = admin.add_account("HRB", participant="HARBOR", cash="100").account_id
     user_id = admin.add_user("ANNA", accounts=["HRB"]).user_id
     session_id = admin.add_session("ANNA", name="ANNA2", protocol="ouch").session_id
     admin.set_session("ANNA2", cancel_on_disconnect=True)
@@ -112,12 +112,12 @@ def test_the_other_operations_have_their_effects(admin):
     admin.add_currency("USD")
     admin.add_currency("EUR", rate="1.08")
     admin.set_currency_rate("EUR", "1.09")
-    number = admin.add_instrument("YEW", reference_price=25, currency="EUR").instrument_id
+    number = admin.add_instrument("YEW", reference_price="25", currency="EUR").instrument_id
     admin.set_tick_table("SMALL", ["0:0.01", "1:0.05"])
     admin.assign_tick_table("ALDER", "SMALL")
     admin.set_tick_size("YEW", "0.5")
     admin.set_instrument("YEW", lot_size=10)
-    admin.set_last_price("YEW", 30)
+    admin.set_last_price("YEW", "30")
     admin.set_bands("YEW", static=500)
     admin.deposit_shares("HRB", "YEW", 20)
     admin.transfer("HRB", "GST", 10, symbol="YEW")
@@ -156,10 +156,10 @@ INVALID = [
     ("amount", lambda admin: admin.deposit("GST", "1." + "0" * 40 + "1")),
     ("amount", lambda admin: admin.deposit("GST", "1e-99999999")),
     ("amount", lambda admin: admin.deposit("GST", "NaN")),
-    ("account", lambda admin: admin.deposit("NONE", 1)),
-    ("account", lambda admin: admin.deposit(None, 1)),
-    ("key", lambda admin: admin.deposit("GST", 1, key=1 << 64)),
-    ("target", lambda admin: admin.transfer("GST", "NONE", 1)),
+    ("account", lambda admin: admin.deposit("NONE", "1")),
+    ("account", lambda admin: admin.deposit(None, "1")),
+    ("key", lambda admin: admin.deposit("GST", "1", key=1 << 64)),
+    ("target", lambda admin: admin.transfer("GST", "NONE", "1")),
     ("quantity", lambda admin: admin.deposit_shares("GST", "ALDER", "1e30")),
     ("seconds", lambda admin: admin.set_phase("ALDER", "HALTED", seconds=float("nan"))),
     ("phase", lambda admin: admin.set_phase("ALDER", "ASLEEP")),
@@ -203,7 +203,7 @@ INVALID = [
 
 @pytest.mark.parametrize(("field", "call"), INVALID, ids=[field for field, _ in INVALID])
 def test_invalid_input_names_its_field_and_changes_nothing(admin, field, call):
-    admin.deposit("GST", 1)  # The login is a log entry too.
+    admin.deposit("GST", "1")  # The login is a log entry too.
     before = admin.directory()
     with pytest.raises(InvalidField) as error:
         call(admin)
@@ -215,7 +215,7 @@ def test_a_users_name_does_not_suggest_the_account_of_another_trader(admin):
     admin.add_trader("STUD00")
     admin.add_trader("STUD01")
     with pytest.raises(InvalidField, match="STUD01 is a user, whose accounts are: ST01"):
-        admin.deposit("stud01", 1)
+        admin.deposit("stud01", "1")
 
 
 def test_messages_name_arguments_instead_of_options(admin):

@@ -21,9 +21,9 @@ USED = {
     "instruments": 8, "currencies": 1,
 }  # fmt: skip
 OPERATIONS = {
-    "trader": lambda admin: admin.add_trader("NORA", cash=5, shares={"ALDER": 1, "ELM": 1}),
+    "trader": lambda admin: admin.add_trader("NORA", cash="5", shares={"ALDER": 1, "ELM": 1}),
     "user": lambda admin: admin.add_user("NORA", accounts=["GST"]),
-    "account": lambda admin: admin.add_account("A", participant="NORTH", cash=5),
+    "account": lambda admin: admin.add_account("A", participant="NORTH", cash="5"),
     "participant": lambda admin: admin.add_participant("A"),
     "session": lambda admin: admin.add_session("GUEST", name="A"),
     "instrument": lambda admin: admin.add_instrument("A"),

@@ -57,7 +57,7 @@ def halted():
     """The tests that share this desk change nothing."""
     desk = Desk(shares=100)
     desk.admin.add_currency("EUR", rate="1.1")
-    desk.admin.deposit("ME", 1, key=5)
+    desk.admin.deposit("ME", "1", key=5)
     desk.halt()
     return desk
 

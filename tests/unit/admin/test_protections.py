@@ -69,7 +69,7 @@ def test_an_order_session_inherits_cancel_on_disconnect(of_user, own, expected):
 @pytest.mark.parametrize("phase", [None, "PRE_OPEN"])
 def test_a_new_instrument_names_what_it_lacks(phase):
     admin = ImportVenue(CONFIG).admin
-    (note,) = admin.add_instrument("A", reference_price=25, phase=phase).notes
+    (note,) = admin.add_instrument("A", reference_price="25", phase=phase).notes
     assert note.startswith("A lacks what other instruments have: a price collar")
     safe = {"reference_price": 25, "price_collar_ticks": 9, "phase": phase}
     assert admin.add_instrument("B", **safe).notes == ()
@@ -82,16 +82,16 @@ def test_a_new_instrument_names_what_it_lacks(phase):
 def test_a_new_account_names_what_it_lacks(tmp_path):
     venue = ImportVenue(replace(CONFIG, risk=RiskConfig()))
     admin = venue.admin
-    admin.set_limits("HOUS", max_order_qty=10_000, max_order_value=500_000, long_limit=100_000)
+    admin.set_limits("HOUS", max_order_qty=10_000, max_order_value="500000", long_limit=100_000)
     admin.set_fees(1, to="HOUS", taker=1)
     admin.assign_fees("HOUS", 1)
-    admin.set_risk(account="HOUS", order_rate=5, max_day_loss=9)
+    admin.set_risk(account="HOUS", order_rate=5, max_day_loss="9")
     expected = "order-qty", "order-value", "long-limit", "order-rate", "day-loss", "self-", "fees"
     for note in admin.add_trader("TOM").notes[0], venue.run(tmp_path, "name\nLENA\n")[0]:
         assert [word for word in expected if word not in note] == []
         assert "collateral" not in note
     assert admin.account("TOM").limits.short_collateral
-    admin.set_risk(account="default", max_order_qty=20_000, order_rate=50, max_day_loss=90)
+    admin.set_risk(account="default", max_order_qty=20_000, order_rate=50, max_day_loss="90")
     note = admin.add_account("NEW", participant="TOM", long_limit=900_000).notes[-1]
     assert [word for word in expected if word in note] == ["order-value", "self-", "fees"]
 
@@ -104,7 +104,7 @@ def test_a_collar_requires_a_price():
     admin.add_instrument("NEW")
     with rejected():
         admin.set_instrument("NEW", price_collar_ticks=5)
-    admin.set_last_price("NEW", 10)
+    admin.set_last_price("NEW", "10")
     admin.set_instrument("NEW", price_collar_ticks=5)
     with rejected():
         admin.set_last_price("NEW", 0)
@@ -115,13 +115,13 @@ def test_a_loss_limit_requires_the_cost_of_shares(tmp_path):
     admin, rejected = venue.admin, partial(pytest.raises, SettingsError, match="require a cost")
     admin.set_risk(account="default", day_loss_from_close=False)
     admin.deposit_shares("HOUS", "ABC", 10)
-    (warning,) = admin.set_risk(account="HOUS", max_day_loss=5_000).notes
+    (warning,) = admin.set_risk(account="HOUS", max_day_loss="5000").notes
     assert "shares of HOUS have no cost" in warning
     with rejected():
         admin.deposit_shares("HOUS", "ABC", 10)
     admin.deposit_shares("HOUS", "ABC", -10)
-    admin.deposit_shares("HOUS", "ABC", 10, cost=1_000)
-    admin.set_risk(account="default", max_day_loss=5_000)
+    admin.deposit_shares("HOUS", "ABC", 10, cost="1000")
+    admin.set_risk(account="default", max_day_loss="5000")
     admin.add_instrument("NEW")
     with rejected():
         admin.add_trader("TOM", shares={"NEW": 1})

@@ -105,11 +105,11 @@ def test_an_earlier_rule_version_only_raises_the_client_order_ids(monkeypatch):
 
 def test_a_payment_without_room_for_its_key_names_the_remedy():
     admin = market(payment_keys_max=1).administrator
-    admin.deposit("A", 1, key=1)
+    admin.deposit("A", "1", key=1)
     with pytest.raises(AdminRejected, match=r"KEYS_FULL: .*set_capacity` \(payment_keys\)"):
-        admin.deposit("A", 1, key=2)
+        admin.deposit("A", "1", key=2)
     admin.set_capacity(payment_keys=2)
-    assert [admin.deposit("A", 1, key=key).is_repeat for key in (1, 2)] == [True, False]
+    assert [admin.deposit("A", "1", key=key).is_repeat for key in (1, 2)] == [True, False]
 
 
 def test_a_split_with_a_key_is_applied_once(monkeypatch):

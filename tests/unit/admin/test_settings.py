@@ -93,9 +93,9 @@ def test_errors_and_notes_name_methods_and_arguments(admin):
     with pytest.raises(AdminRejected, match=remedy) as rejection:
         admin.split("ALDER", "2:1")
     assert rejection.value.reason.name == "NOT_IN_PHASE"
-    admin.deposit("GST", 1, key=1)
+    admin.deposit("GST", "1", key=1)
     with pytest.raises(AdminRejected, match="the key was already used"):
-        admin.deposit("GST", 2, key=1)
+        admin.deposit("GST", "2", key=1)
     with pytest.raises(InvalidField, match="at least one of max_order_qty, max_order_value"):
         admin.set_limits("GST")
     with pytest.raises(InvalidField, match="an integer, or a Python Decimal"):

@@ -41,7 +41,7 @@ def test_the_proceeds_are_not_available():
 def test_an_ouch_rejection_has_the_required_and_the_available_amount():
     desk = short_100_with_no_buying_power()
     desk.halt()
-    desk.admin.dividend(SYMBOL, 2, key=1)
+    desk.admin.dividend(SYMBOL, "2", key=1)
     desk.admin.set_phase(SYMBOL, "CONTINUOUS")
     order = desk.enter(desk.me, "SELL_SHORT", 1, "50.00")
     assert order.why == "INSUFFICIENT_CASH: insufficient cash: 50.00 required, -200.00 available"
@@ -89,7 +89,7 @@ def test_a_dividend_and_a_delisting_name_the_overdrawn_account():
     desk = short_100_with_no_buying_power()
     desk.halt()
     text = "account ME is overdrawn: its buying power is {} USD"
-    assert overdrawn(desk.admin.dividend(SYMBOL, 2, key=1)) == [text.format("-200.00")]
+    assert overdrawn(desk.admin.dividend(SYMBOL, "2", key=1)) == [text.format("-200.00")]
     accounts = [desk.admin.account(name) for name in ("ME", "BANK")]
     columns = risk_tables(desk.admin.directory(), accounts)[-1].columns
     assert [list(map(str, one.cells)) for one in columns] == [["ME"], ["-200.00 USD"]]

@@ -163,14 +163,14 @@ def test_another_administrator_stops_the_import_until_it_is_repeated(tmp_path):
     venue = ImportVenue()
 
     def intervene(_venue, record):
-        venue.admin.deposit("NORA", 1)
+        venue.admin.deposit("NORA", "1")
         return record
 
     venue.faults = [lambda _, record: record] * 13 + [intervene]
     with pytest.raises(AdminRejected, match=r"(?s)incomplete from row 2.*same command again"):
         venue.run(tmp_path, THREE)
     assert "was changed to 1.00" in errors(venue, tmp_path, THREE)
-    venue.admin.deposit("NORA", 99)
+    venue.admin.deposit("NORA", "99")
     venue.run(tmp_path, THREE)
     assert venue.admin.account("NORA").cash == 100_0000
 

@@ -37,7 +37,7 @@ def test_an_order_is_entered_waited_for_replaced_and_canceled() -> None:
 
     async def story() -> None:
         async with await connect(server) as client:
-            order = client.enter("ALDER", "BUY", 100, 251_000)
+            order = client.enter("ALDER", "BUY", 100, "25.10")
             assert isinstance(await order.outcome(timeout=30), o.Accepted)
             replacement = client.replace(order, 50, "25.20")
             assert isinstance(await replacement.outcome(timeout=30), o.Replaced)
@@ -126,7 +126,7 @@ def test_a_fault_of_the_client_is_told_to_whoever_waits(monkeypatch: pytest.Monk
             async for _ in client.events():
                 pass
         with pytest.raises(ClientError, match="ZeroDivisionError"):
-            client.enter("ALDER", "BUY", 100, 251_000)
+            client.enter("ALDER", "BUY", 100, "25.10")
 
     with FakeServer() as server:
         run(story())
@@ -190,7 +190,7 @@ def test_writing_into_a_lost_connection_is_quiet_and_repeated(
         server.drop()
         orders = []
         for _ in range(20):
-            orders.append(client.enter("ALDER", "BUY", 100, 251_000))
+            orders.append(client.enter("ALDER", "BUY", 100, "25.10"))
             time.sleep(0.001)  # the kernel, not the loop, is to notice
         return orders
 
@@ -212,7 +212,7 @@ def test_a_gateway_that_says_nothing_is_left_for_the_next_address() -> None:
         addresses = [frozen.getsockname(), server.address]
         client = await AsyncClient.connect(addresses, "user", "SECRET", silent_s=0.2, timeout_s=8)
         async with client:
-            order = client.enter("ALDER", "BUY", 100, 251_000)
+            order = client.enter("ALDER", "BUY", 100, "25.10")
             assert isinstance(await order.outcome(timeout=30), o.Accepted)
 
     with FakeServer() as server, socket.create_server(("127.0.0.1", 0)) as frozen:

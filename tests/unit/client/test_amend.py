@@ -119,14 +119,75 @@ def test_a_rejected_move_leaves_the_stop(reason, limit, restarts):
     assert view_of(market, stop) == before
 
 
-def test_a_rejected_amendment_leaves_a_limit_order_and_a_rejected_replace_cancels_it():
+def test_a_rejected_change_leaves_a_limit_order():
     client = quoted_market().client("A")
     order = client.enter("AA", "BUY", 100, "9.50")
-    assert client.amend(order, price="9.505").wait(1) is OrderState.IGNORED
-    assert order.state is OrderState.LIVE
-    replacement = client.replace(order, 100, "9.505")
-    assert order.wait(1) is OrderState.CANCELED
-    assert replacement.exact_reason is RejectReason.PRICE_OFF_TICK
+    for change in client.amend(order, price="9.505"), client.replace(order, 100, "9.505"):
+        assert change.wait(1) is OrderState.IGNORED
+        assert change.exact_reason is RejectReason.PRICE_OFF_TICK
+    assert client.open_orders() == [order]
+
+
+KEPT = [
+    Terms(is_hidden=True),
+    Terms(is_post_only=True),
+    Terms(display_qty=10),
+    Terms(self_trade="O"),
+    Terms(lives_s=WEEK_S),
+    Terms(is_hidden=True, is_post_only=True, lives_s=WEEK_S),
+]
+
+
+@pytest.mark.parametrize("client_is", ["same", "restarted", "of the next day"])
+@pytest.mark.parametrize("terms", KEPT, ids=repr)
+def test_a_replace_keeps_all_that_it_does_not_name(terms, client_is):
+    market = quoted_market()
+    client = market.client("A")
+    order = client.enter("AA", "BUY", 100, "9.50", terms=terms, cl_ord_id="mine")
+    before = view_of(market, order)
+    if client_is == "of the next day" and terms.lives_s:
+        next_day(market)
+    if client_is != "same":
+        client, order = restarted(market, client)
+    client.sleep(7)
+    replacement = client.replace(order, 80, "9.60")
+    after = view_of(market, replacement)
+    assert (after.price, after.leaves_qty) == (96_000, 80)
+    for name in ("is_hidden", "display_qty", "time_in_force", "expires_ns"):
+        assert getattr(after, name) == getattr(before, name), name
+    assert replacement.cl_ord_id == order.cl_ord_id
+    assert replacement.terms.self_trade == terms.self_trade
+    market.client("B").enter("AA", "SELL", 80, "9.95").outcome(1)
+    crossing = client.replace(replacement, 80, "9.95")
+    crossing.wait(1)
+    assert crossing.cum_qty == (0 if terms.is_post_only else 80)
+
+
+@pytest.mark.parametrize("terms", KEPT, ids=repr)
+def test_the_terms_of_a_replace_drop_nothing_by_omission(terms):
+    client = quoted_market().client("A")
+    order = client.enter("AA", "BUY", 100, "9.50", terms=terms).outcome(1).order
+    with pytest.raises(ValueError, match="the terms lack") as error:
+        client.replace(order, 100, "9.60", terms=Terms())
+    client.replace(order, 100, "9.60", terms=order.terms).outcome(1)
+    advice = str(error.value).partition("remove it, call ")[2]
+    removed = eval(advice, {"amend": client.amend, "order": order}).outcome(1).order
+    name = advice.partition(", ")[2].partition("=")[0]
+    assert getattr(order.terms, name)
+    assert not getattr(removed.terms, name)
+
+
+@pytest.mark.parametrize("change", ["replace", "amend"])
+@pytest.mark.parametrize("fault", ["lost", "cut"])
+def test_a_change_whose_response_is_lost_has_its_own_outcome(change, fault):
+    market = quoted_market()
+    client = market.client("A")
+    order = client.enter("AA", "BUY", 100, "9.50").outcome(1).order
+    market.provoke("A", fault)
+    rejected = getattr(client, change)(order, qty=100, price="9.505")
+    with pytest.raises(OrderRejected, match="PRICE_OFF_TICK"):
+        rejected.outcome(60)
+    assert client.open_orders() == [order]
 
 
 def test_it_does_not_guess():
@@ -135,9 +196,7 @@ def test_it_does_not_guess():
     client.enter("AA", "BUY", 100, "9.50", terms=Terms(lives_s=WEEK_S)).outcome(1)
     next_day(market)
     client, order = restarted(market, client)
-    with pytest.raises(ValueError, match="is_post_only is required"):
-        client.amend(order, price="9.60")
-    order = client.amend(order, price="9.60", is_post_only=True)
+    order = client.amend(order, price="9.60")
     client.cancel(order, 50)
     with pytest.raises(ValueError, match="is pending"):
         client.amend(order, price="9.70")

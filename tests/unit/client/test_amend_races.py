@@ -144,18 +144,15 @@ def test_the_asyncio_client_follows_amendments_of_a_leg():
 
 
 @pytest.mark.parametrize("waits", [False, True])
-def test_a_cancel_does_not_follow_a_replace_but_warns(waits, caplog):
-    client = quoted_market().client("A")
+@pytest.mark.parametrize("prices", [[GOOD], ["9.601"], [GOOD, "9.601", "9.70"]])
+def test_a_cancel_follows_a_replace(waits, prices):
+    market = quoted_market()
+    client, bids = market.client("A"), market.book("AA").bids
     order = client.enter("AA", "BUY", 100, "9.50")
-    replacement = client.replace(order, 100, GOOD)
+    for price in prices:
+        client.replace(order, 100, price)
     if waits:
         client.settle()
     client.cancel(order)
     client.settle()
-    assert client.open_orders() == [replacement]
-    (warning,) = caplog.messages
-    assert f"does not reach order {replacement.urn}" in warning
-    client.cancel(replacement)
-    client.settle()
-    client.cancel(order)
-    assert caplog.messages == [warning]
+    assert (client.open_orders(), market.book("AA").bids) == ([], bids)

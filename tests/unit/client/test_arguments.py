@@ -32,8 +32,8 @@ def test_a_contradiction_sends_nothing(price, tif, terms):
     assert client.query_account() == 1
 
 
-def test_strict_prices_reject_a_plain_integer_everywhere():
-    client, head = quoted_market().client("A", strict_prices=True), ("AA", "BUY", 10)
+def test_a_plain_integer_is_no_price():
+    client, head = quoted_market().client("A"), ("AA", "BUY", 10)
     order = client.enter(*head, PriceUnits(90_000), terms=Terms(stop_price=0))
     for call in (
         lambda: client.enter(*head, 9),
@@ -46,7 +46,7 @@ def test_strict_prices_reject_a_plain_integer_everywhere():
         lambda: client.amend(order, price=9),
         lambda: client.amend(order, stop_price=9),
     ):
-        with pytest.raises(ValueError, match="strict_prices"):
+        with pytest.raises(ValueError, match=r'pass "(\d+)" for a price of \1, or PriceUnits'):
             call()
     assert client.query_account() == 2
     assert client.amend(order, price=order.price + 100).outcome(1).price.decimal == Decimal("9.01")

@@ -123,5 +123,5 @@ def test_a_gateway_that_says_nothing_is_left_for_the_next_address() -> None:
     with FakeServer() as server, socket.create_server(("127.0.0.1", 0)) as frozen:
         addresses = [frozen.getsockname(), server.address]
         with Client.connect(addresses, "user", "SECRET", silent_s=0.2, timeout_s=8) as client:
-            order = client.enter("ALDER", "BUY", 100, 251_000)
+            order = client.enter("ALDER", "BUY", 100, "25.10")
             assert isinstance(order.outcome(timeout=30), o.Accepted)

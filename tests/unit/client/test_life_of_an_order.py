@@ -46,7 +46,7 @@ def test_the_average_price_is_that_of_all_executions(rig: Rig) -> None:
     rig.venue.fill(order.urn, 30, 251_000)
     rig.exchange()
     assert order.avg_price == 250_750
-    replacement = rig.session.replace(order, 100, "25.20")
+    replacement = rig.session.replace(order, 100, "25.20", now_ns=0)
     rig.exchange()
     rig.venue.fill(replacement.urn, 40, 252_000)
     rig.exchange()

@@ -1,4 +1,4 @@
-"""The client logs a warning when an omitted argument ends a protection with the day."""
+"""An omitted argument does not end a protection with the day unnoticed."""
 
 import pytest
 
@@ -9,10 +9,8 @@ WEEK_S = 604_800
 
 
 @pytest.mark.parametrize("is_restarted", [False, True])
-@pytest.mark.parametrize(
-    ("before_s", "after_s", "warnings"), [(WEEK_S, 0, 1), (WEEK_S, WEEK_S, 0), (0, 0, 0)]
-)
-def test_the_replace_of_a_stop(caplog, is_restarted, before_s, after_s, warnings):
+@pytest.mark.parametrize("before_s", [WEEK_S, 0])
+def test_the_replace_of_a_stop(is_restarted, before_s):
     market = quoted_market()
     client = market.client("A")
     client.enter("AA", "SELL", 10, None, terms=Terms(stop_price="9.50", lives_s=before_s)).outcome(
@@ -22,12 +20,14 @@ def test_the_replace_of_a_stop(caplog, is_restarted, before_s, after_s, warnings
         client.close()
         client = market.client("A", from_seq=0)
     (stop,) = client.open_orders()
-    moved = client.replace(stop, 10, None, terms=Terms(stop_price="9.60", lives_s=after_s))
+    if before_s:
+        with pytest.raises(ValueError, match="the terms lack the lives_s"):
+            client.replace(stop, 10, None, terms=Terms(stop_price="9.60"))
+    moved = client.replace(stop, 20, None)
     moved.outcome(1)
-    assert caplog.text.count("drops its lifetime") == warnings
     market.admin("day", "end")
     client.settle()
-    assert moved.is_open == bool(after_s)
+    assert moved.is_open == bool(before_s)
 
 
 def test_the_first_bracket_with_the_default_lifetime(caplog):

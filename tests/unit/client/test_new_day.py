@@ -94,7 +94,7 @@ def test_who_was_away_at_the_days_end_is_told_that_the_rest_is_unknown(
     )  # fmt: skip
     rig.exchange()
     waiting = rig.enter()
-    heir = rig.session.replace(live, 50, "25.20")
+    heir = rig.session.replace(live, 50, "25.20", now_ns=0)
     rig.session.cancel(kept)
     rig.session.take(0)
     rig.begin_day(tells_end=False)

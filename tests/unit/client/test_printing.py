@@ -53,7 +53,7 @@ def test_orders_and_events_show_decimal_prices():
 def test_an_instrument_with_fractional_quantities_is_printed_in_its_own_scale():
     market = Market(GOLD)
     with market.client() as client:
-        order = client.enter("GOLD", "BUY", 125, price_units("12.05", 2))
+        order = client.enter("GOLD", "BUY", "1.25", price_units("12.05", 2))
         order.outcome(timeout=5)
         assert "BUY 1.25 GOLD @ 12.05, LIVE, cum=0.00, leaves=1.25" in str(order)
     with market.client() as restarted:
@@ -77,7 +77,7 @@ def test_a_price_has_a_decimal_text_and_remains_an_integer(arguments, text):
 
 def test_views_print_in_the_scale_of_their_instrument_and_keep_their_values():
     market = Market(GOLD)
-    market.client().enter("GOLD", "BUY", 125, price_units("12.05", 2)).outcome(timeout=5)
+    market.client().enter("GOLD", "BUY", "1.25", price_units("12.05", 2)).outcome(timeout=5)
     book, account = market.book("GOLD"), market.account("A")
     assert "bids=[LevelView(price=12.05, qty=1.25, order_count=1)]" in str(book)
     assert book.bids == [LevelView(1_205, 125, 1)]

@@ -37,8 +37,14 @@ def restarted(market, client):
         (None, STOP, "111.00", Terms(), "is a stop market order"),
         (None, Terms(trail="1.00"), "111.00", Terms(trail="1.00"), "is a stop market order"),
         ("111.00", STOP, None, STOP, "is a stop-limit order"),
-        ("100.00", Terms(), "100.00", Terms(peg="primary"), "is not a primary peg"),
-        ("100.00", Terms(peg="market"), "100.00", Terms(peg="primary"), "is not a primary peg"),
+        ("100.00", Terms(), "100.00", Terms(peg="primary"), "does not have peg='primary'"),
+        (
+            "100.00",
+            Terms(peg="market"),
+            "100.00",
+            Terms(peg="primary"),
+            "does not have peg='primary'",
+        ),
     ],
 )
 def test_another_type_raises_before_sending(me, price, terms, new_price, new_terms, text):

@@ -142,7 +142,7 @@ def test_a_replacement_goes_on_with_the_chain(rig: Rig) -> None:
     order = rig.enter()
     rig.exchange()
     rig.venue.fill(order.urn, 40)
-    replacement = rig.session.replace(order, 200, "25.20")
+    replacement = rig.session.replace(order, 200, "25.20", now_ns=0)
     rig.exchange()
     assert (order.state, order.replaced_by) == (OrderState.REPLACED, replacement)
     assert (replacement.state, replacement.cum_qty) == (OrderState.LIVE, 40)
@@ -155,12 +155,12 @@ def test_a_replacement_of_a_done_order_is_certainly_ignored(rig: Rig) -> None:
     order = rig.enter()
     rig.exchange()
     rig.venue.fill(order.urn, 100)
-    replacement = rig.session.replace(order, 200, "25.20")
+    replacement = rig.session.replace(order, 200, "25.20", now_ns=0)
     rig.exchange()
     assert (order.state, replacement.state) == (OrderState.FILLED, OrderState.IGNORED)
     with pytest.raises(OrderRejected):
         replacement.result()
-    late = rig.session.replace(order, 200, "25.20")
+    late = rig.session.replace(order, 200, "25.20", now_ns=0)
     assert late.state is OrderState.IGNORED
     assert len(rig.session.unacknowledged) == 0
 
@@ -169,8 +169,8 @@ def test_an_invalid_replacement_cancels_its_original_and_takes_its_heirs_along(r
     """A replacement of a replacement that never was can never be, either."""
     order = rig.enter()
     rig.exchange()
-    child = rig.session.replace(order, UNLUCKY_QTY, "25.20")
-    grandchild = rig.session.replace(child, 50, "25.30")
+    child = rig.session.replace(order, UNLUCKY_QTY, "25.20", now_ns=0)
+    grandchild = rig.session.replace(child, 50, "25.30", now_ns=0)
     rig.exchange()
     assert order.state is OrderState.CANCELED
     assert (child.state, grandchild.state) == (OrderState.IGNORED, OrderState.IGNORED)
@@ -383,7 +383,7 @@ def test_connections_lost_anywhere_lose_and_double_nothing(seed: int) -> None:
         elif choice < 0.65:
             rig.session.cancel(draw.choice(live), draw.choice((0, 20, 90)))
         elif choice < 0.8:
-            orders.append(rig.session.replace(draw.choice(live), 100, "25.00"))
+            orders.append(rig.session.replace(draw.choice(live), 100, "25.00", now_ns=0))
         elif rig.venue.open:
             urn, (_, _, left) = draw.choice(list(rig.venue.open.items()))
             rig.venue.fill(urn, draw.randint(1, left))

@@ -76,7 +76,7 @@ def test_a_replacement_is_not_taken_for_another_clients_order(rig: Rig) -> None:
     """Nor for a replacement of something else."""
     first, second = rig.enter(), rig.enter()
     rig.exchange()
-    wanted = rig.session.replace(first, 50, "25.20")
+    wanted = rig.session.replace(first, 50, "25.20", now_ns=0)
     rig.session.take(0)
     rig.lose()
     rig.venue.process(m.ReplaceRequest(second.urn, 3, 50, 252_000))
@@ -89,7 +89,7 @@ SENT = {
     "limit": {"price": "25.10"},
     "market": {"price": None},
     "fill or kill": {"price": "25.10", "tif": "FOK"},
-    "account and id": {"price": 251_000, "firm": "R1", "cl_ord_id": "mine "},
+    "account and id": {"price": "25.10", "firm": "R1", "cl_ord_id": "mine "},
     "good till time": {"price": "25.10", "terms": Terms(lives_s=9)},
     "iceberg": {"price": "25.10", "terms": Terms(display_qty=10, is_post_only=True)},
     "stop": {"price": None, "terms": Terms(stop_price="26.00")},
@@ -206,7 +206,7 @@ def test_a_replacement_of_an_order_of_an_earlier_day_is_known_again(rig: Rig) ->
     assert found.symbol == ""
     rig.lose()
     rig.connect()
-    heir = rig.session.replace(found, 50, "25.20")
+    heir = rig.session.replace(found, 50, "25.20", now_ns=0)
     rig.exchange()
     assert (heir.state, heir.symbol, heir.side.name) == (OrderState.LIVE, "CEDAR", "SELL")
 
@@ -220,6 +220,6 @@ def test_a_replacement_is_known_again_where_executions_were_not_read() -> None:
     rig = Rig(venue, from_seq=3)
     rig.connect()
     found = rig.session.open_orders()[-1]
-    heir = rig.session.replace(found, 90, "25.30")
+    heir = rig.session.replace(found, 90, "25.30", now_ns=0)
     rig.exchange()
     assert (heir.state, heir.leaves_qty) == (OrderState.LIVE, 60)

@@ -91,15 +91,13 @@ def test_a_listed_order_follows_fills_and_requests_across_a_lost_connection(mark
     assert client.open_orders() == market.book("ACME").bids == []
 
 
-def test_an_amendment_does_not_guess_what_the_list_lacks(market):
+def test_an_amendment_keeps_what_the_list_lacks(market):
     leave_order(market, terms=Terms(is_post_only=True))
     client = market.client("BOT", from_seq=0)
     (order,) = client.open_orders()
-    with pytest.raises(ValueError, match="is_post_only is required"):
-        client.amend(order, price="98.00")
-    amended = client.amend(order, price="98.00", is_post_only=True)
+    amended = client.amend(order, price="98.00")
     amended.outcome(timeout=5)
-    assert (amended.leaves_qty, amended.terms.lives_s) == (70, 0)
+    assert (amended.leaves_qty, amended.terms) == (70, Terms(is_post_only=True))
 
 
 def test_an_order_of_an_earlier_day_is_listed(market):

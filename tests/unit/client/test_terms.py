@@ -35,7 +35,7 @@ def test_terms_are_sent_as_optional_fields() -> None:
         (Tag.EXPIRE_TIME, 60),
         (Tag.AIQ_STRATEGY, ord("O")),
     ]
-    replace = ouch.decode_inbound(requests.replace_packet(_order(TERMS), Order(6)), 3)
+    replace = ouch.decode_inbound(requests.replace_packet(_order(TERMS), Order(6), ()), 3)
     assert isinstance(replace, m.ReplaceRequest)
     assert replace.display == m.DISPLAY_HIDDEN
     assert Tag.MAX_FLOOR in dict(parse_appendage(replace.appendage))
@@ -43,7 +43,7 @@ def test_terms_are_sent_as_optional_fields() -> None:
 
 def test_a_peg_is_sent_hidden_and_read_back() -> None:
     """What it follows and how far away; it shows only where that is asked for."""
-    peg = Terms(peg="midpoint", peg_offset="-0.01")
+    peg = Terms(peg="midpoint", peg_offset=-100)
     sent = ouch.decode_inbound(requests.enter_packet(_order(peg)), 3)
     assert isinstance(sent, m.EnterOrder)
     assert sent.display == m.DISPLAY_HIDDEN

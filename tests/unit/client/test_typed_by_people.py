@@ -14,6 +14,7 @@ from oms.client.aio import AsyncClient
 from oms.client.blocking import Client
 from oms.client.errors import ConnectionLost, OrderRejected
 from oms.client.orders import Order
+from oms.client.prices import PriceUnits
 from oms.client.terms import Terms
 from oms.wire import ouch
 from oms.wire import ouch_messages as m
@@ -42,42 +43,39 @@ def sent(rig: Rig) -> m.EnterOrder:
 @pytest.mark.parametrize(
     ("price", "units"),
     [
-        (900_000, 900_000),
-        (np.int64(900_000), 900_000),
-        (np.uint32(900_000), 900_000),
+        (PriceUnits(np.int64(900_000)), 900_000),
         (np.float64(90.5), 905_000),
         (Decimal("90.5"), 905_000),
         (" 90.50 ", 905_000),
     ],
 )
-def test_a_whole_number_is_units_whoever_made_it(rig, price, units):
-    """A price taken from a data frame is not ten thousand times the same price in a list."""
+def test_a_price_is_taken_in_any_type_that_states_its_unit(rig, price, units):
     rig.session.enter("ALDER", "BUY", 10, price)
     assert sent(rig).price == units
 
 
-@pytest.mark.parametrize("qty", [10, 10.0, np.int64(10), np.float64(10), Decimal(10)])
+@pytest.mark.parametrize("qty", [10, "10", 10.0, np.int64(10), np.float64(10), Decimal(10)])
 def test_a_whole_quantity_is_taken_in_any_type(rig, qty):
     """pandas makes a column of floats as soon as one row has a gap."""
     order = rig.session.enter("ALDER", "BUY", qty, "90.00")
     assert sent(rig).qty == 10
     assert type(order.order_qty) is type(order.leaves_qty) is int
     rig.exchange()
-    rig.session.replace(order, qty, "90.00")
+    rig.session.replace(order, qty, "90.00", now_ns=0)
     rig.session.cancel(order, qty)
 
 
-@pytest.mark.parametrize("qty", [1.5, -5, "10", float("nan"), float("inf"), 1 << 32, None])
+@pytest.mark.parametrize("qty", [1.5, -5, "-5", float("nan"), float("inf"), 1 << 32, None])
 def test_another_quantity_is_refused_in_words(rig, qty):
     """For a new order, a replace and a cancel alike; nothing is sent."""
     resting = rig.enter()
     rig.exchange()
     for ask in (
         lambda: rig.session.enter("ALDER", "BUY", qty, "90.00"),
-        lambda: rig.session.replace(resting, qty, "90.00"),
+        lambda: rig.session.replace(resting, qty, "90.00", now_ns=0),
         lambda: rig.session.cancel(resting, qty),
     ):
-        with pytest.raises(ValueError, match=r"qty must be an integer from 0 to"):
+        with pytest.raises(ValueError, match=r"qty must be (an integer from )?0 to"):
             ask()
     assert rig.session.take(0) == b""
     assert rig.session.open_orders() == [resting]
@@ -96,7 +94,7 @@ def test_another_quantity_is_refused_in_words(rig, qty):
         ({"tif": "GTC"}, r"tif must be one of DAY, IOC.*not 'GTC'.*lives_s"),
         ({"terms": Terms(lives_s=1.5)}, "lives_s must be .*not 1.5"),
         ({"terms": Terms(min_qty=-1)}, "min_qty must be .*not -1"),
-        ({"terms": Terms(display_qty="many")}, "display_qty must be .*not 'many'"),
+        ({"terms": Terms(display_qty="many")}, "display_qty: 'many' is not a decimal number"),
         ({"terms": Terms(stop_price="-1")}, "'-1' is not a valid price"),
         ({"terms": Terms(peg="mid")}, "one of primary.*not 'mid'"),
         ({"terms": Terms(self_trade="both")}, "one of newest.*not 'both'.*account's setting"),
@@ -138,7 +136,7 @@ def test_a_replace_of_what_is_done_says_why_it_is_none(rig):
     rig.exchange()
     rig.session.cancel(order)
     rig.exchange()
-    replacement = rig.session.replace(order, 5, "90.00")
+    replacement = rig.session.replace(order, 5, "90.00", now_ns=0)
     with pytest.raises(OrderRejected, match="the original order is CANCELED"):
         replacement.result()
     assert (replacement.leaves_qty, rig.session.take(0)) == (0, b"")

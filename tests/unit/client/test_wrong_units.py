@@ -9,15 +9,26 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from oms.client import OrderRejected, OrderRequest, PriceUnits, Terms, price_units
+from oms.admin import InvalidField
+from oms.client import (
+    Executed,
+    OrderRejected,
+    OrderRequest,
+    PriceUnits,
+    QuantityUnits,
+    Terms,
+    price_units,
+)
+from oms.errors import InvalidArgument
 from oms.lab import Market
 from oms.wire.open_orders import packet
-from tests.support.ouch_desk import CONFIG, RawClient, quoted_market, trade
+from tests.support.ouch_desk import CONFIG, RawClient, quoted_market
 
-BUY, SELL = ("AA", "BUY", 100), ("AA", "SELL", 100)
+LOT = QuantityUnits(100)
+BUY, SELL = ("AA", "BUY", LOT), ("AA", "SELL", LOT)
 WAYS = {
     "enter": lambda client, _, price: client.enter(*BUY, price),
-    "replace": lambda client, bid, price: client.replace(bid, 100, price),
+    "replace": lambda client, bid, price: client.replace(bid, LOT, price),
     "amend": lambda client, bid, price: client.amend(bid, price=price),
     "amend stop": lambda client, bid, price: client.amend(bid, stop_price=price),
     "stop": lambda client, _, price: client.enter(*SELL, None, terms=Terms(stop_price=price)),
@@ -52,39 +63,119 @@ def set_scale(market, scale):
 
 
 @pytest.mark.parametrize("way", WAYS)
-def test_every_price_argument_is_checked(way):
+def test_every_price_argument_has_one_meaning(way):
     client = fractional_market(reference_price="12.00").client("A")
-    bid = client.enter(*BUY, price_units("12.05", 2))
-    for price in ("12.05", 12.05, Decimal("12.05")):
-        with pytest.raises(ValueError, match=r'pass price_units\("12.05", 2\)'):
+    bid = client.enter(*BUY, "12.05")
+    for price, text in (
+        (12, r'pass "12" for a price of 12, or PriceUnits\(12\) for 0.12'),
+        (price_units("12.05"), 'would be sent as 1205, .*pass "12.05"'),
+        (bid.price + price_units("0.01"), "converted with other decimals"),
+        (bid.price * 1.5, "count price units"),
+        ("0.1205", "one share or of the smallest|not a multiple of 0.01"),
+    ):
+        with pytest.raises(ValueError, match=text):
             WAYS[way](client, bid, price)
-    with pytest.raises(ValueError, match="count price units"):
-        WAYS[way](client, bid, bid.price * 1.5)
     assert client.query_account() == bid.urn + 1
-    WAYS[way](client, bid, bid.price.decimal)
-    assert client.open_orders() != [bid]
+    returned = bid.price, bid.price.text, bid.price.decimal, bid.price_decimal
+    for price in ("12.05", 12.05, Decimal("12.05"), price_units("12.05", 2), *returned):
+        sent = WAYS[way](client, bid, price)
+        last = getattr(sent, "orders", [sent])[-1]
+        prices = last.price, last.terms.stop_price, last.terms.trail, last.terms.peg_offset
+        assert prices.count(1_205) == 1 + (way in ("amend stop", "offset", "stop_limit"))
 
 
-def test_a_low_bid_and_a_small_trail_are_not_multiplied():
+def test_a_price_near_the_market_in_the_other_unit_is_not_guessed():
     client = fractional_market(reference_price="12.00").client("A")
-    with pytest.raises(ValueError, match=r"would be sent as 100\.00"):
-        client.enter(*BUY, "1.00")
-    with pytest.raises(ValueError, match=r"would be sent as 5\.00"):
-        client.enter(*SELL, None, terms=Terms(trail="0.05"))
-    stop = client.enter(*SELL, None, terms=Terms(stop_price="0.11", trail="0.01"))
-    client.amend(stop, qty=50).outcome(1)
+    for price in ("0.12", 0.12, "1.00"):
+        with pytest.raises(ValueError, match="one share or of the smallest quantity") as error:
+            client.enter(*BUY, price)
+        assert client.enter(*BUY, advised(error.value)).price == round(float(price) * 100)
+    assert client.enter(*BUY, "2.00").price == 200
+    assert client.enter(*SELL, None, terms=Terms(trail="0.05")).terms.trail == 5
 
 
 def test_the_last_price_counts_without_a_reference_price():
     market = fractional_market()
-    with market.client("A") as client, pytest.raises(ValueError, match="quantity scale"):
-        client.enter(*BUY, "0.12")
-    trade(market, PriceUnits(1_200))
+    market.client("B").enter(*SELL, "12.00")
+    market.client("C").enter(*BUY, "12.00").wait(1)
+    with pytest.raises(ValueError, match="one share or of the smallest quantity"):
+        market.client("A").enter(*BUY, "0.12")
+
+
+QUANTITY_WAYS = {
+    "enter": lambda client, _, qty: client.enter("AA", "BUY", qty, "12.00").order_qty,
+    "replace": lambda client, bid, qty: client.replace(bid, qty, "12.00").order_qty,
+    "amend": lambda client, bid, qty: client.amend(bid, qty=qty).order_qty,
+    "cancel": lambda client, bid, qty: client.cancel(bid, qty) or client.settle() or bid.order_qty,
+    "display": lambda client, bid, qty: client.amend(bid, display_qty=qty).terms.display_qty,
+    "min_qty": lambda client, _, qty: (
+        client.enter("AA", "BUY", "9", "12.00", tif="IOC", terms=Terms(min_qty=qty)).terms.min_qty
+    ),
+    "bracket": lambda client, _, qty: (
+        client.bracket("AA", "BUY", qty, "12.00", stop_loss="11.00").legs[0].order_qty
+    ),
+}
+
+
+@pytest.mark.parametrize("way", QUANTITY_WAYS.values(), ids=QUANTITY_WAYS)
+def test_every_fractional_quantity_has_one_meaning(way):
+    client = fractional_market(reference_price="12.00").client("A")
+    bid = client.enter("AA", "BUY", "500", "12.00")
+    for qty in (2, 2.0, Decimal(2), np.int64(2)):
+        with pytest.raises(ValueError, match=r'"2" for 2 shares, or QuantityUnits\(2\) for 0.02'):
+            way(client, bid, qty)
+    with pytest.raises(ValueError, match=r'as a string, such as "1\.25"'):
+        way(client, bid, 1.25)
+    assert client.query_account() == bid.urn + 1
+    assert [way(client, bid, qty) for qty in ("2", "1.25", QuantityUnits(7))] == [200, 125, 7]
+
+
+def test_the_returned_numbers_of_a_fractional_instrument_can_be_sent_back():
+    market = fractional_market(reference_price="12.00")
     client = market.client("A")
-    assert client.enter(*BUY, "0.12").price == 1_200
-    market.client("B").enter(*SELL, PriceUnits(5_000))
-    client.enter(*BUY, PriceUnits(5_000)).wait(1)
-    assert client.enter(*BUY, "0.50").price == 5_000
+    market.client("B").enter("AA", "SELL", "1.25", "12.00").outcome(1)
+    before = client.account().positions.get("AA", 0)
+    order = client.enter("AA", "BUY", "2.5", "12.00")
+    (fill,) = (one for one in client.events(0.1) if isinstance(one, Executed))
+    bought = client.account().positions["AA"] - before
+    for qty in (order.cum_qty, fill.leaves_qty, 0 + fill.last_qty, bought, order.order_qty // 2):
+        assert client.enter("AA", "BUY", qty, "11.00").order_qty == 125
+    for price in (fill.last_price, fill.last_price_decimal, order.avg_price_decimal):
+        assert client.enter(*BUY, price).price == 1_200
+    with pytest.raises(ValueError, match="may count shares"):
+        client.enter("AA", "BUY", 200 - order.cum_qty, "11.00")
+
+
+def test_the_administrator_and_the_counterparty_read_numbers_as_the_client_does():
+    market = fractional_market(reference_price="12.00")
+    admin, other = market.administrator, market.counterparty
+    for call in (
+        lambda: admin.set_last_price("AA", 12),
+        lambda: admin.deposit("A", 1_000),
+        lambda: admin.deposit("A", admin.account("A").cash),
+        lambda: admin.deposit_shares("A", "AA", 5),
+        lambda: admin.transfer("A", "B", 5, symbol="AA"),
+        lambda: admin.add_trader("NEW", shares={"AA": 5}),
+        lambda: admin.add_instrument("BB", reference_price=12),
+        lambda: admin.set_limits("A", max_order_qty=100),
+    ):
+        with pytest.raises(InvalidField, match=r"may count .*; pass .*, or "):
+            call()
+    for level in (("1", 13), (1, "13")):
+        with pytest.raises(InvalidArgument, match="may count"):
+            other.offer("AA", [level])
+    (instrument,) = admin.directory().instruments
+    with pytest.raises(InvalidArgument, match="counts units"):
+        market.admin("instrument", "price", "AA", instrument.reference_price)
+    admin.set_last_price("AA", instrument.reference_price + instrument.tick_size)
+    (offer,) = other.offer("AA", [(LOT, admin.directory().instruments[0].last_price)])
+    assert (offer.state().qty, offer.state().price) == (1, Decimal("12.01"))
+    admin.set_limits("A", max_order_qty=QuantityUnits(10_000))
+    client = market.client("A")
+    client.enter("AA", "SELL", "100", admin.book("AA").asks[0].price).outcome(1)
+    assert client.enter(*SELL, admin.orders("A").orders[0].price).price == 1_201
+    with pytest.raises(OrderRejected):
+        client.enter("AA", "SELL", "100.01", "12.01").outcome(1)
 
 
 @pytest.mark.parametrize("idle_s", [0, 60])
@@ -94,8 +185,9 @@ def test_a_change_of_scale_reaches_a_client_that_has_not_read_its_events(idle_s)
     client.enter(*BUY, "10.10")  # This fill has the former unit.
     market.sleep(idle_s)
     set_scale(market, 2)
-    with pytest.raises(ValueError, match="quantity scale of 2"):
-        client.enter(*BUY, "10.00")
+    with pytest.raises(ValueError, match="may count shares"):
+        client.enter("AA", "BUY", 100, "10.00")
+    assert client.enter(*BUY, "10.00").price == 1_000
     market.sleep(idle_s)
     set_scale(market, 0)
     assert client.enter(*BUY, "10.00").outcome(1).price == 100_000
@@ -106,10 +198,9 @@ def test_the_asyncio_client_receives_the_scales():
 
     async def main():
         async with await market.async_client("A") as client:
-            client.enter(*BUY, "12.05")
+            return client.enter(*BUY, "12.05").price
 
-    with pytest.raises(ValueError, match="quantity scale of 2"):
-        market.run_async(main())
+    assert market.run_async(main()) == 1_205
 
 
 def test_only_a_connection_that_asks_receives_the_scales():
@@ -160,7 +251,7 @@ def test_a_result_that_counts_units_has_its_value_but_is_no_price(expression):
         "ask / 100 / 100",
         "(bid // 100 + 2) / 100",
         "bid // 10_000 + 0.02",
-        "round(bid * 1.002)",
+        "PriceUnits(round(bid * 1.002))",
         "round(10 * (ask / bid), 2)",
         "round(bid * 1.002 / 1e4, 2)",
         "10 + (ask - bid - 180) * 0.001",
@@ -202,12 +293,9 @@ def test_the_advice_of_the_errors_and_the_manual_sends_the_intended_price(scale)
     market = fractional_market(
         reference_price="100", quantity_scale=scale, lot_size="1", tick_size="1"
     )
-    client, one = market.client("A", strict_prices=True), 10 ** (4 - scale)
+    client, one = market.client("A"), 10 ** (4 - scale)
     order = client.enter(*BUY, PriceUnits(100 * one))
-    wrong = [101, order.price * 1.01]
-    if scale:
-        wrong += ["101", "101.0001", order.price * 1.01 / one]
-    for value in wrong:
+    for value in [101] + [order.price * 1.01] * (scale < 4):
         with pytest.raises(ValueError, match="pass") as error:
             client.enter(*BUY, value)
         assert client.enter(*BUY, advised(error.value, value)).price == 101 * one
@@ -218,31 +306,6 @@ def test_the_advice_of_the_errors_and_the_manual_sends_the_intended_price(scale)
     names["decimals"] = eval(setup.removeprefix("decimals = "), globals(), names)
     for expression in cent.replace("0.01", "1"), percent:
         assert client.enter(*BUY, eval(expression, globals(), names)).price == 101 * one
-
-
-def test_the_advice_for_every_argument_uses_the_scale():
-    client = fractional_market(reference_price="12.00").client("A", strict_prices=True)
-    bid = client.enter(*BUY, price_units("12.05", 2))
-    for way in WAYS.values():
-        for price in 12, bid.price / 100:
-            with pytest.raises(ValueError, match=r"price_units\(.*, 2\) for (that price|12\.05)"):
-                way(client, bid, price)
-    for call in (
-        lambda: client.enter("AA", "BUY", 1.25, bid.price),
-        lambda: client.enter(*BUY, bid.price, terms=Terms(display_qty=1.25)),
-        lambda: client.bracket("AA", "BUY", 1.25, None, stop_loss=bid.price),
-        lambda: client.amend(bid, qty=1.25),
-        lambda: client.cancel(bid, 1.25),
-    ):
-        with pytest.raises(ValueError, match=r"quantity scale of 2.*pass 125 for 1\.25"):
-            call()
-
-
-def test_the_warning_for_an_integer_uses_the_scale(monkeypatch, caplog):
-    monkeypatch.setattr("oms.client.prices._has_warned", [])
-    assert fractional_market().client("A").enter(*BUY, 12).price == 12
-    assert "means 0.12." in caplog.text
-    assert 'otherwise pass price_units("12", 2)' in caplog.text
 
 
 def test_the_midpoint_of_a_book_in_the_lab_is_not_sent_as_a_decimal_price():
@@ -257,11 +320,6 @@ def test_the_midpoint_of_a_book_in_the_lab_is_not_sent_as_a_decimal_price():
     assert client.enter(*SELL, 600.0).price == 6_000_000
     with pytest.raises(OrderRejected, match="UNKNOWN_INSTRUMENT"):
         client.enter("OTHER", "BUY", 1, midpoint).outcome(1)
-
-
-def test_the_error_says_when_no_market_price_is_known():
-    with pytest.raises(ValueError, match="received no market price"):
-        fractional_market().client("A").enter(*BUY, "0.12")
 
 
 def test_cancel_all_leaves_no_order_under_a_rate_limit():
@@ -280,5 +338,6 @@ def test_a_price_with_other_decimals_does_not_change_a_known_scale():
     client = quoted_market().client("A")
     client.quantity_scales.clear()  # A gateway does not send the scale 0.
     order = client.enter(*BUY, "9.50")
-    client.enter(*BUY, price_units("9.55", 2))
+    with pytest.raises(ValueError, match=r"would be sent as 0\.0955"):
+        client.enter(*BUY, price_units("9.55", 2))
     assert "BUY 100 AA @ 9.50" in repr(order)

@@ -70,7 +70,7 @@ ADMIN_TABLES = {
     ),
     Table.SESSIONS: ("sessions", lambda admin, n: admin.add_session("U", name=f"NEW{n}")),
     Table.POSITIONS: ("positions", lambda admin, _: admin.deposit_shares("A", "ELM", 1)),
-    Table.PAYMENT_KEYS: ("payment keys", lambda admin, n: admin.deposit("A", 1, key=n + 1)),
+    Table.PAYMENT_KEYS: ("payment keys", lambda admin, n: admin.deposit("A", "1", key=n + 1)),
     Table.CURRENCIES: (
         "currencies", lambda admin, n: admin.add_currency(("USD", "EUR")[n], rate=1)
     ),

@@ -1,28 +1,24 @@
 """What a newcomer sees of an order and of a book in the lab."""
 
 import copy
-import logging
 
 import jedi
 import msgspec
 import pandas as pd
 import polars as pl
 
-from oms.client import PriceUnits, prices
+from oms.client import PriceUnits
 from oms.lab import LevelView, Market
 
 
-def test_the_price_of_a_level_can_be_sent_without_a_warning(monkeypatch, caplog):
-    monkeypatch.setattr(prices, "_has_warned", [])
+def test_the_price_of_a_level_can_be_sent_back():
     market = Market()
     client = market.client()
     client.enter("ALDER", "BUY", 100, "107.50").outcome()
     book = market.book("ALDER")
     (level,) = book.bids
     assert (type(level.price), level.price.text) == (PriceUnits, "107.50")
-    with caplog.at_level(logging.WARNING):
-        client.enter("ALDER", "BUY", 50, level.price).outcome()
-    assert not caplog.records
+    client.enter("ALDER", "BUY", 50, level.price).outcome()
     assert market.book("ALDER").bids == [LevelView(1_075_000, 150, 2)]
 
     plain = LevelView(1_075_000, 100, 1)
