@@ -42,7 +42,7 @@ def test_connected_clients_trade_on_the_next_day(venue, config, price):
                 today = one.enter(SYMBOL, "SELL", 10, price)
                 kept = one.enter(SYMBOL, "SELL", 20, price, terms=Terms(lives_s=HOURS))
                 one.settle()
-                gone = two.enter(SYMBOL, "BUY", 5, 100_000)
+                gone = two.enter(SYMBOL, "BUY", 5, "10.00")
                 await gone.outcome(timeout=60)
                 date = await asyncio.to_thread(roll, venue)
                 began = o.DayBegan(seq=0, timestamp_ns=0, session=date)

@@ -10,6 +10,7 @@ from decimal import Decimal
 import pytest
 
 from oms.admin.samples import GUEST
+from oms.client import PriceUnits, QuantityUnits
 from tests.support.crash_load import Load, new_seed
 from tests.support.fix_books import FixBooks, fields_of
 from tests.support.fix_engine import STRICT, Engine, settings
@@ -110,10 +111,10 @@ def test_quickfixj_has_the_books_after_trading_and_a_killed_leader(
 ):
     volumes_before = {symbol: shown_by_oms_book(venue, symbol)[2] for symbol in SYMBOLS}
     subscriptions = Subscriptions(quickfixj)
-    venue_client("ANNA").enter("GOLD", "BUY", 150, 25_000_000).outcome()
+    venue_client("ANNA").enter("GOLD", "BUY", QuantityUnits(150), PriceUnits(25_000_000)).outcome()
     seller = venue_client("SVEN")
     for _ in range(2):
-        sold = seller.enter("GOLD", "SELL", 50, 25_000_000)
+        sold = seller.enter("GOLD", "SELL", QuantityUnits(50), PriceUnits(25_000_000))
         sold.wait()
     venue.administrator.bust(min(sold.fills))
     ask_for_every_other_message(quickfixj)

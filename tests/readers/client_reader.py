@@ -4,6 +4,7 @@ from fractions import Fraction
 
 from msgspec.structs import replace
 
+from oms.client.amendments import Changes
 from oms.client.blocking import Client
 from oms.client.links import OrderRequest
 from oms.client.prices import PriceUnits
@@ -83,12 +84,17 @@ class ClientReader:
             if order := self._orders.get(command.user_ref_num):
                 self._client.cancel(order, command.order_qty)
         elif order := self._orders.get(command.orig_user_ref_num):
-            terms = order.terms if keeps_terms else _terms(command)
-            if order.time_in_force in CROSS_OF_TIME:  # Its replacement cannot have a lifetime.
-                terms = replace(terms, lives_s=0)
-            self._orders[command.user_ref_num] = self._client.replace(
-                order, command.order_qty, _price(command), terms=terms
-            )
+            changes = {} if keeps_terms else _changes(order, _terms(command))
+            self._orders[command.user_ref_num] = self._replace(order, command, changes)
+
+    def _replace(self, order, command, changes):
+        """A line states all attributes, so those that it omits are removed by name."""
+        qty, price = command.order_qty, _price(command)
+        if changes and price is not None:
+            return self._client.amend(order, qty=qty, price=price, **changes)
+        if changes:
+            return self._client.amend(order, qty=qty, **changes)
+        return self._client.replace(order, qty, price, terms=order.terms)
 
     def _enter(self, command):
         one = _request(command)
@@ -259,3 +265,14 @@ def _terms(command, peg=""):
         self_trade=SELF_TRADES[command.self_trade], is_peg_shown=bool(peg) and not is_hidden,
     )  # fmt: skip
     return NO_TERMS if terms == NO_TERMS else terms
+
+
+def _changes(order, terms):
+    named = {name: getattr(terms, name) for name in Changes.__annotations__}
+    if order.time_in_force in CROSS_OF_TIME:  # Its replacement cannot have a lifetime.
+        del named["lives_s"]
+    if order.terms.peg:
+        del named["is_hidden"]
+    named["self_trade"] = terms.self_trade or "*"
+    stops = ("stop_price", "trail", "trail_percent")
+    return {name: value for name, value in named.items() if value or name not in stops}

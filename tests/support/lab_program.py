@@ -10,9 +10,9 @@ from collections.abc import Callable
 
 from oms.client.blocking import BlockingOrder, Client
 from oms.client.errors import ClientError
+from oms.client.prices import PriceUnits, price_units
 from oms.client.terms import Terms
 from oms.config import VenueConfig
-from oms.messages.decimals import to_units
 
 TIMES_IN_FORCE = ("DAY", "DAY", "DAY", "IOC", "FOK")
 USERS = ("GUEST", "MAKE1", "TAKE1")
@@ -29,7 +29,7 @@ def play(connect: Callable[[str], Client], config: VenueConfig, seed: int, turns
         client = draw.choice(clients)
         try:
             _act(draw, client, mine[client], config)
-        except (ClientError, ValueError) as error:  # A replace may ask for another order type.
+        except (ClientError, ValueError) as error:  # A replace may drop an attribute.
             said.append(f"{type(error).__name__}: {error}")
         client.settle(WAIT_S)
     for client in clients:
@@ -53,8 +53,8 @@ def _act(
     instruments = {one.symbol: one for one in config.instruments[:2]}
     symbol = replaced.symbol if replaced else draw.choice(sorted(instruments))
     instrument = instruments.get(symbol, config.instruments[0])
-    near = to_units(instrument.reference_price, "price") + 100 * draw.randint(-6, 6)
-    price = draw.choice((near, near, near, near, near, near, None, near + 1, 10 * near))
+    near = price_units(instrument.reference_price) + 100 * draw.randint(-6, 6)
+    price = draw.choice((near, near, near, near, near, near, None, near + 1, PriceUnits(10 * near)))
     qty = draw.choice((1, 10, 10, 50, 50, 200, 0, 2_000_000))
     terms = _terms(draw, near)
     if replaced:

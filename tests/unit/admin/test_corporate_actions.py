@@ -28,7 +28,7 @@ class Desk:
         self.admin.add_trader("ME", cash="1000000", short_limit=10_000)
         self.admin.add_trader("BANK", cash="1000000", shares={SYMBOL: 1_000})
         if shares:
-            self.admin.deposit_shares("ME", SYMBOL, shares, cost=cost)
+            self.admin.deposit_shares("ME", SYMBOL, shares, cost=str(cost))
         self.me, self.bank = self.market.client("ME"), self.market.client("BANK")
 
     def enter(self, client, side, qty, price, **terms):

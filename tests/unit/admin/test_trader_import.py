@@ -130,7 +130,7 @@ def test_an_account_keeps_its_traders_number_and_an_existing_participant_is_mark
 def test_a_second_run_does_not_undo_later_changes(tmp_path):
     venue = ImportVenue()
     venue.run(tmp_path, THREE)
-    venue.admin.deposit("NORA", -100)
+    venue.admin.deposit("NORA", "-100")
     venue.admin.grant("NORA", "NORA", "none")
     password = venue.admin.set_password("NORA").password
     before = venue.members()

@@ -52,7 +52,7 @@ def is_refused(call):
 
 def flood(s):
     for nth in range(ORDERS):
-        s.buy(1 + nth, 1)
+        s.buy(1_000 + nth, 1)
         if nth % 500 == 0:
             s.step(ms=1)
     s.step(seconds=1)

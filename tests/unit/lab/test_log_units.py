@@ -95,7 +95,7 @@ def test_a_rejection_is_explained_in_the_units_of_the_data(tmp_path):
     day = day_of(*ETHER, at="10:00:01")
     day.admin("limits", "GST", "--max-order-value", "1")
     client = day.client()
-    client.enter("AAPL", "BUY", 10, "26.8163", cl_ord_id="BIG")
+    client.enter("AAPL", "BUY", "0.01", "2681.63", cl_ord_id="BIG")
     client.sleep(1)
     day.save(log := tmp_path / "day.log")
     figures = "value 26.8163, limit 0.10"

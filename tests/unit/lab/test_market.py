@@ -222,7 +222,7 @@ def test_a_silent_client_is_logged_out_and_comes_back():
 def test_an_order_prints_in_the_decimals_of_its_instrument():
     market = Market()
     market.admin("instrument", "add", "GOLD", "--decimals", 2)
-    assert "BUY 1.25 GOLD @ 12.05" in repr(market.client().enter("GOLD", "BUY", 125, 1205))
+    assert "BUY 1.25 GOLD @ 12.05" in repr(market.client().enter("GOLD", "BUY", "1.25", "12.05"))
 
 
 def test_an_order_id_in_place_of_an_order_is_named_as_the_mistake():

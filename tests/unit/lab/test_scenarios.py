@@ -4,18 +4,33 @@ A file is played whole, or not at all: what one of its steps asks for that no cl
 that a market does by itself, is the reason.
 """
 
-from oms.client import Client, PriceUnits, Terms
+import re
+
+from msgspec.structs import replace
+
+from oms.client import Client, OrderState, PriceUnits, QuantityUnits, Terms
+from oms.client.replace_checks import is_waiting_stop
 from oms.config import VenueConfig
 from oms.lab.market import ADDRESS, Market
 from oms.lab.venue import Venue
 from oms.lab.wire import Latency
 from oms.messages import commands as c
-from oms.messages.enums import OrdType, PostOnly, SelfTrade, Side, TimeInForce, Trigger
+from oms.messages.enums import (
+    UNCHANGED_FIELDS,
+    OrdType,
+    Policy,
+    PostOnly,
+    SelfTrade,
+    Side,
+    TimeInForce,
+    Trigger,
+)
 from oms.messages.trails import percent_of
 from tests.scenarios import render, world
 from tests.scenarios.play import SCENARIOS, Player
 
 PLAYED_MIN = 130  # of some 300
+KEEPING = Policy.INVALID_REPLACE_CANCELS | UNCHANGED_FIELDS  # The client's replace differs in them.
 CLIENTS = range(2, 5)  # sessions of alice, bob and carol
 TIMES = {TimeInForce.DAY: "DAY", TimeInForce.IOC: "IOC", TimeInForce.FOK: "FOK"}
 AT_MARKET = (OrdType.MARKET, OrdType.STOP, OrdType.TRAILING_STOP)
@@ -103,11 +118,28 @@ class AtTheDoor(Player):
                 order = self._enter(client, command)
                 self.orders[session_id, number] = order
             case c.CancelOrder():
-                client.cancel(self._known(session_id, command.user_ref_num), command.order_qty)
+                client.cancel(
+                    self._known(session_id, command.user_ref_num), QuantityUnits(command.order_qty)
+                )
             case _:
                 raise CannotSayError(type(command).__name__)
         if [as_said(one) for one in self.sent] != [as_said(command)]:
             raise CannotSayError("other terms")
+
+    def _replace(self, client, original, qty, price, terms):
+        """The client asks the venue to keep an order, which OUCH's plain replace does not."""
+        if not original.is_open:
+            raise CannotSayError("a replace of an outdated version")
+        try:
+            replacement = client.replace(original, qty, price, terms=terms)
+        except ValueError as error:
+            if not re.search("to change its type|the terms lack|cannot set min_qty", str(error)):
+                raise
+            raise CannotSayError("a replace with another type or fewer attributes") from error
+        client.poll(timeout=0)
+        if replacement.state is OrderState.IGNORED and not is_waiting_stop(original):
+            raise CannotSayError("a rejected replace that cancels its order")
+        return replacement
 
     def _known(self, session_id, number):
         if (session_id, number) not in self.orders:
@@ -119,8 +151,8 @@ class AtTheDoor(Player):
         ord_type = command.ord_type if is_new else OrdType.LIMIT
         percent = percent_of(command.trail)
         terms = Terms(
-            min_qty=0 if command.time_in_force == TimeInForce.FOK else command.min_qty,
-            display_qty=command.display_qty, is_hidden=command.display == ord("N"),
+            min_qty=QuantityUnits(command.min_qty * (command.time_in_force != TimeInForce.FOK)),
+            display_qty=QuantityUnits(command.display_qty), is_hidden=command.display == ord("N"),
             is_post_only=command.post_only == PostOnly.CANCEL,
             stop_price=PriceUnits(command.stop_price),
             is_if_touched=command.trigger == Trigger.IF_TOUCHED,
@@ -132,12 +164,7 @@ class AtTheDoor(Player):
         price = None if ord_type in AT_MARKET else PriceUnits(command.price)
         if not is_new:
             original = self._known(command.session_id, command.orig_user_ref_num)
-            try:
-                return client.replace(original, command.order_qty, price, terms=terms)
-            except ValueError as error:
-                if "to change its type" not in str(error):
-                    raise
-                raise CannotSayError("a replace with another order type") from error
+            return self._replace(client, original, QuantityUnits(command.order_qty), price, terms)
         if not 0 < command.instrument_id <= len(world.SYMBOLS):
             raise CannotSayError("an unknown instrument")
         if command.side not in set(Side):
@@ -146,7 +173,9 @@ class AtTheDoor(Player):
         tif = TIMES.get(command.time_in_force)
         if tif is None:
             raise CannotSayError("another time in force")
-        return client.enter(symbol, side, command.order_qty, price, tif=tif, terms=terms)
+        return client.enter(
+            symbol, side, QuantityUnits(command.order_qty), price, tif=tif, terms=terms
+        )
 
 
 def as_said(command):
@@ -154,6 +183,8 @@ def as_said(command):
     free = {"conn_epoch", "client_seq", "not_after_ns", "cl_ord_id", "firm", "capacity"}
     if getattr(command, "ord_type", OrdType.LIMIT) in AT_MARKET:
         free.add("price")
+    if isinstance(command, c.ReplaceOrder):
+        command = replace(command, policy=command.policy & ~KEEPING)
     fields = command.__struct_fields__
     return [getattr(command, name) for name in fields if name not in free]
 

@@ -26,7 +26,16 @@ def send(s, side="buy", price=None, qty=100):
 
 
 def about_orders(run):
-    return [one for one in run.warnings if "incomplete" in one or "far through" in one]
+    return [one for one in run.warnings if "incomplete" in one]
+
+
+def stated_limits(**parameters):
+    """The limits for which a backtest has no result."""
+    try:
+        day_of().backtest(send, **parameters)
+    except InvalidArgument as error:
+        return re.findall("was to (.*)", error.why)
+    return []
 
 
 @pytest.mark.parametrize("latency_ms", [0, 5])
@@ -50,13 +59,12 @@ def test_incomplete_market_orders_are_counted_with_their_rest(latency_ms, log):
         ("buy", 20_021, "buy at 200.21 with the market at 100.1"),
         ("sell", 5_000, None),
         ("buy", 20_020, None),
-        ("buy", 100, None),
+        ("buy", 1, None),
         ("sell", 90_000, None),
     ],
 )
 def test_a_limit_far_through_the_market_is_stated_in_currency(side, price, stated):
-    texts = about_orders(day_of().backtest(send, side=side, price=price))
-    assert re.findall(", to (.*?);", "".join(texts)) == ([stated] if stated else [])
+    assert stated_limits(side=side, price=price) == ([stated] if stated else [])
 
 
 @pytest.mark.parametrize("log", [True, False])
@@ -70,9 +78,9 @@ def test_a_limit_far_through_the_market_is_stated_in_currency(side, price, state
         (9_990, 9_990, []),
     ],
 )
-def test_a_bid_in_currency_or_with_swapped_arguments_has_a_warning(price, qty, stated, log):
-    run = day_of().backtest(send, price=price, qty=qty, log=log)
-    assert re.findall("far from the market.*? to buy at (.*?) ", str(run.warnings)) == stated
+def test_a_bid_in_currency_or_with_swapped_arguments_is_an_error(price, qty, stated, log):
+    limits = stated_limits(price=price, qty=qty, log=log)
+    assert [one.split()[2] for one in limits] == stated
 
 
 def test_a_sale_at_the_bid_of_a_wide_spread_has_no_warning():
@@ -80,20 +88,23 @@ def test_a_sale_at_the_bid_of_a_wide_spread_has_no_warning():
 
 
 def test_the_rows_of_a_sweep_have_the_warnings():
-    rows = day_of().sweep(send, price=[None, 10_010, 90_000], qty=[300], workers=1)
-    assert ["incomplete" in one for one in rows["warnings"]] == [True, False, False]
-    assert ["far through" in one for one in rows["warnings"]] == [False, False, True]
+    rows = day_of().sweep(send, price=[None, 10_010], qty=[300], workers=1)
+    assert ["incomplete" in one for one in rows["warnings"]] == [True, False]
+    with pytest.raises(InvalidArgument, match="far through"):
+        day_of().sweep(send, price=[10_010, 90_000], qty=[300], workers=1)
 
 
 def test_the_orders_of_a_client_have_the_warnings():
     day = day_of(at="10:00:00.5")
     client = day.client()
     client.enter("AAPL", "BUY", 300, None)
+    day.sleep(1)
+    (incomplete,) = about_orders(day.result())
+    assert "of 100 unfilled" in incomplete
     client.enter("AAPL", "SELL", 10, "1.01")
     day.sleep(1)
-    incomplete, far = about_orders(day.result())
-    assert "of 100 unfilled" in incomplete
-    assert "sell at 1.01 " in far
+    with pytest.raises(InvalidArgument, match=r"sell at 1\.01 "):
+        day.result()
 
 
 def test_a_triggered_stop_that_ends_incomplete_has_the_warning():

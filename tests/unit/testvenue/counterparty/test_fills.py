@@ -43,7 +43,7 @@ def test_the_owner_pays_its_fee_in_the_currency_of_the_instrument(desk):
 
 
 def test_quantities_are_in_shares_whatever_the_scale(desk):
-    desk.ann.enter("GOLD", "BUY", 250, 200_000)
+    desk.ann.enter("GOLD", "BUY", "2.5", "2000.00")
     order = desk.counterparty.next_order("ANN")
     assert sizes(order.fill("1.5")) == [(Decimal("1.5"), "2000.00")]
     assert order.state().leaves_qty == 1

@@ -9,6 +9,7 @@ from oms.admin.samples import with_logins
 from oms.cli.up_symbols import paper_config
 from oms.client.orders import OrderState
 from oms.client.prices import PriceUnits
+from oms.client.quantities import QuantityUnits
 from oms.client.terms import Terms
 from oms.lab.market import Market
 from oms.lab.paths import LabPaths
@@ -65,7 +66,7 @@ class Paper:
 
     def trade(self, symbol, side, qty):
         quote = self.best(symbol, side).price
-        order = self.guest.enter(symbol, side, qty, None, tif="DAY")
+        order = self.guest.enter(symbol, side, QuantityUnits(qty), None, tif="DAY")
         order.wait()
         assert (order.state, order.cum_qty) == (OrderState.FILLED, qty), order.why
         assert all(abs(price - quote) <= 0.005 * quote for price in order._fill_prices.values())
@@ -120,7 +121,7 @@ def test_a_new_venue_fills_an_order_for_a_large_deposit():
 def test_a_limit_order_at_the_quote_is_filled_beyond_the_quoted_size(paper, side):
     best = paper.best("AA", side)
     assert best.qty < 1_990_00
-    order = paper.guest.enter("AA", side, 1_990_00, PriceUnits(best.price))
+    order = paper.guest.enter("AA", side, "1990", PriceUnits(best.price))
     paper.read()
     order.wait()
     assert (order.state, order.cum_value) == (OrderState.FILLED, 1_990_00 * best.price)
@@ -130,7 +131,7 @@ def test_a_triggered_stop_order_is_filled_near_its_stop_price(paper):
     paper.trade("AA", "BUY", 1_600_00)
     stop_price = paper.best("AA", "SELL").price
     stop = paper.guest.enter(
-        "AA", "SELL", 1_600_00, None, tif="DAY", terms=Terms(stop_price=PriceUnits(stop_price))
+        "AA", "SELL", "1600", None, tif="DAY", terms=Terms(stop_price=PriceUnits(stop_price))
     )
     paper.trade("AA", "SELL_SHORT", 1)
     stop.wait()
