@@ -102,7 +102,7 @@ def with_price_units[A](answer: A) -> A:
             rows = {"bids": _as(LevelView, answer.bids), "asks": _as(LevelView, answer.asks)}
         case _:
             return answer
-    return msgspec.structs.replace(answer, **rows)
+    return cast("A", msgspec.structs.replace(cast("msgspec.Struct", answer), **rows))
 
 
 def _as[T: msgspec.Struct](kind: type[T], rows: Sequence[msgspec.Struct]) -> list[T]:

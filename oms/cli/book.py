@@ -17,7 +17,8 @@ from oms.admin.wanted import rows_named_by
 from oms.cli.admin.administrator import administrator
 from oms.cli.options import Data, JsonLines
 from oms.client.errors import ClientError
-from oms.client.market_data import Book, MarketData, Records
+from oms.client.market_data import Book, MarketData
+from oms.client.price_tables import Records
 from oms.config import SettingsError
 from oms.errors import VenueUnavailable
 from oms.history.safe_text import local_text

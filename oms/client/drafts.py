@@ -1,7 +1,7 @@
 """Turns a program's arguments into checked orders, which `session.py` then submits."""
 
 from collections.abc import Callable, Mapping
-from typing import NamedTuple, cast
+from typing import NamedTuple
 
 from msgspec.structs import asdict, replace
 
@@ -67,7 +67,7 @@ class Drafts[OrderT: Order]:
             raise ValueError("amend requires qty, price or another attribute to change")
         amendments.check_names(order, terms)
         symbol, scales = order.symbol, self.scales
-        converted = scales.terms(symbol, terms, cast("int", order.terms.stop_price))
+        converted = scales.terms(symbol, terms, int(order.terms.stop_price))
         check_stop(terms, converted)
         change = Change(
             None if qty is None else scales.quantity(symbol, "qty", qty),
@@ -84,7 +84,7 @@ class Drafts[OrderT: Order]:
         symbol = order.symbol
         changes: Mapping[str, object] = {}
         if terms is not None:
-            terms = self._read_terms(symbol, terms, cast("int", order.terms.stop_price))
+            terms = self._read_terms(symbol, terms, int(order.terms.stop_price))
             check_terms(terms)
             changes = amendments.changes_in(order, terms)
         limit = self.scales.price(symbol, "price", price, order.price)
@@ -109,7 +109,7 @@ class Drafts[OrderT: Order]:
         if order.time_in_force in CROSS_OF_TIME:
             amendment.time_in_force = order.time_in_force
         amendment._unchanged = amendments.unchanged_fields(order, qty, price, changes)
-        amendment._has_lost_display = cast("int", terms.display_qty) > amendment.order_qty
+        amendment._has_lost_display = int(terms.display_qty) > amendment.order_qty
         amendment._has_stop_limit = None if order.is_triggered else order._has_stop_limit
         if "lives_s" not in changes:
             amendment._expiry, amendment._outlives_day = order._expiry, order._outlives_day

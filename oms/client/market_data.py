@@ -60,8 +60,8 @@ class Book(ItchBook):
     @property
     def call(self) -> tuple[PriceUnits, int, int, str]:
         """The current auction's price, volume, imbalance and imbalance side."""
-        price, *others = super().call
-        return PriceUnits(price), *others
+        price, volume, imbalance, side = super().call
+        return PriceUnits(price), volume, imbalance, side
 
     @property
     def bids(self) -> Records:

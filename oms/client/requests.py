@@ -55,7 +55,7 @@ def enter_packet(order: Order, link: LinkFields | None = None) -> bytes:
 def replace_packet(order: Order, original: Order, zeroed: Collection[Tag]) -> bytes:
     """Replace Order. An iceberg that has become smaller than its display quantity displays all."""
     terms = order.terms
-    if terms.display_qty == original.terms.display_qty > order.order_qty:
+    if terms.display_qty == original.terms.display_qty and int(terms.display_qty) > order.order_qty:
         terms = replace(terms, display_qty=0)
     options = term_options(terms) + stop_options(order, original)
     if options:

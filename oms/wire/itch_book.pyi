@@ -8,7 +8,6 @@ class ItchBook:
 
     symbol: str
     phase: str  # as in message `H`
-    call: tuple[int, int, int, str]  # price, volume, imbalance and its side
     number: int  # of the last message about the instrument
     day_number: int  # of the last trade, call or phase
     volume: int  # without broken trades
@@ -18,6 +17,10 @@ class ItchBook:
     @property
     def best(self) -> tuple[int, int, int, int]:
         """Bid and its quantity, ask and its quantity; 0 and 0 for an empty side."""
+
+    @property
+    def call(self) -> tuple[int, int, int, str]:
+        """The auction's price, volume, imbalance and the side of the imbalance."""
 
     @property
     def prices(self) -> tuple[int, int, int]:
