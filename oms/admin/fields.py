@@ -187,7 +187,7 @@ def _in_declared_type(field: Field, value: object) -> object:
 @in_own_context
 def _decimal_text(name: str, value: object) -> str:
     if isinstance(value, bool) or not isinstance(value, str | int | Decimal):
-        why = 'it must be exact: a decimal string such as "10.5", an integer, or a Python Decimal'
+        why = 'it must be exact: a decimal string such as "10.5", or a Python Decimal'
         raise wrong(f"invalid {name}", why, name)
     return value if isinstance(value, str) else str(Decimal(value))
 

@@ -4,22 +4,24 @@ Its queries return integers in units, whereas operations take decimal numbers. A
 be either, so it is rejected. A price is returned as `PriceUnits`, which every operation converts.
 """
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from decimal import Decimal
+from functools import cache, partial
 from typing import Final, cast
 
 import msgspec
+from msgspec.structs import astuple
 
 from oms.admin.defined.queries import OpenOrders
 from oms.admin.invalid import of_item, usable
 from oms.client.instrument_units import InstrumentUnits, units_of_scale
-from oms.client.prices import read_in_units
+from oms.client.prices import PriceUnits, with_scale
 from oms.client.quantities import QuantityUnits
 from oms.client.unit_errors import integer_money_error, limit_error
 from oms.messages import views
 
-# The function returns the quantity scales of the instruments that have fractional quantities.
-ReadScales = Callable[[], Mapping[str, int]]
+# The function returns the instruments that have fractional quantities, by symbol.
+ReadFractional = Callable[[], Mapping[str, views.InstrumentView]]
 _PRICES: Final = ("price", "reference_price", "tick_size")
 _QUANTITIES: Final = ("quantity", "lot_size")
 _MONEY: Final = (
@@ -28,25 +30,28 @@ _MONEY: Final = (
 _QUANTITY_LIMITS: Final = ("max_order_qty", "long_limit", "short_limit")
 
 
-def read_amounts(values: Mapping[str, object], scales: ReadScales) -> dict[str, object]:
+def read_amounts(values: Mapping[str, object], fractional: ReadFractional) -> dict[str, object]:
     """Return an operation's arguments without ambiguous numbers. Raises: InvalidField."""
     read, symbol = dict(values), str(values.get("symbol") or "")
 
     def units_of(symbol: str) -> InstrumentUnits:
         decimals = values.get("decimals")  # A new instrument is not in the directory yet.
-        return units_of_scale(decimals if isinstance(decimals, int) else scales().get(symbol, 0))
+        if isinstance(decimals, int):
+            return units_of_scale(decimals)
+        return units_of_scale(one.quantity_scale if (one := fractional().get(symbol)) else 0)
 
     for name, value in values.items():
-        if not _is_amount(value):
+        is_limit_text = name in _QUANTITY_LIMITS and isinstance(value, str) and value.isdecimal()
+        amount = cast("int | Decimal", int(str(value)) if is_limit_text else value)
+        if not _is_amount(amount):
             continue
-        amount = cast("int | Decimal", value)
         with usable(f"invalid {name}", name):
             if name in _PRICES:
                 read[name] = units_of(symbol).price_as_text(symbol, name, amount)
             elif name in _QUANTITIES or (name == "amount" and symbol and "source" in values):
                 read[name] = units_of(symbol).quantity_as_text(symbol, name, amount)
             elif name in _QUANTITY_LIMITS:
-                read[name] = _limit(name, amount, scales)
+                read[name] = _limit(name, amount, fractional)
             elif name in _MONEY and isinstance(amount, int):
                 raise integer_money_error(name, int(amount))
     if isinstance(shares := values.get("shares"), Mapping):
@@ -63,13 +68,13 @@ def _is_amount(value: object) -> bool:
     return isinstance(value, int | Decimal) and not isinstance(value, bool) and bool(value)
 
 
-def _limit(name: str, limit: int | Decimal, scales: ReadScales) -> int | Decimal:
+def _limit(name: str, limit: int | Decimal, fractional: ReadFractional) -> int | Decimal:
     """A quantity limit counts the smallest unit of each instrument. Raises: ValueError."""
     if isinstance(limit, QuantityUnits):
         return int(limit)
-    if isinstance(limit, int) and (fractional := scales()):
-        symbol = max(fractional, key=fractional.__getitem__)
-        raise limit_error(name, limit, symbol, fractional[symbol])
+    if isinstance(limit, int) and fractional():
+        scale, symbol = max((one.quantity_scale, symbol) for symbol, one in fractional().items())
+        raise limit_error(name, limit, symbol, scale)
     return limit
 
 
@@ -77,7 +82,7 @@ class InstrumentView(views.InstrumentView, frozen=True):
     """An instrument whose prices are `PriceUnits`."""
 
 
-class OrderView(views.OrderView, frozen=True):
+class OrderView(views.OrderView, frozen=True, dict=True):
     """An open order whose prices are `PriceUnits`."""
 
 
@@ -85,25 +90,45 @@ class LevelView(views.LevelView, frozen=True):
     """A price level whose price is a `PriceUnits`."""
 
 
-read_in_units(InstrumentView, "tick_size", "reference_price", "last_price")
-read_in_units(OrderView, "price", "stop_price", "peg_offset", "pegged_price")
-read_in_units(LevelView, "price")
+def _read_as_prices(view: type[msgspec.Struct], *fields: str) -> None:
+    """Make these fields return prices that know the unit of a fractional instrument."""
+
+    def read(stored: property, one: msgspec.Struct) -> PriceUnits:
+        units, scale = stored.__get__(one), getattr(one, "quantity_scale", 0)
+        return with_scale(units, scale) if scale and units else PriceUnits(units)
+
+    for field in fields:
+        setattr(view, field, property(partial(read, getattr(view, field))))
 
 
-def with_price_units[A](answer: A) -> A:
+_read_as_prices(InstrumentView, "tick_size", "reference_price", "last_price")
+_read_as_prices(OrderView, "price", "stop_price", "peg_offset", "pegged_price")
+_read_as_prices(LevelView, "price")
+
+
+def with_price_units[A](answer: A, fractional: ReadFractional) -> A:
     """Return the result of a query, with prices that can be passed back."""
+
+    @cache
+    def scales() -> dict[int, int]:
+        return {one.instrument_id: one.quantity_scale for one in fractional().values()}
+
+    def scaled[T: msgspec.Struct](kind: type[T], row: msgspec.Struct, instrument_id: int) -> T:
+        view = kind(*astuple(row))
+        vars(view)["quantity_scale"] = scales().get(instrument_id, 0)
+        return view
+
     rows: dict[str, object]
     match answer:
         case views.Directory():
-            rows = {"instruments": _as(InstrumentView, answer.instruments)}
+            rows = {"instruments": [InstrumentView(*astuple(one)) for one in answer.instruments]}
         case OpenOrders():
-            rows = {"orders": _as(OrderView, answer.orders)}
-        case views.BookView():
-            rows = {"bids": _as(LevelView, answer.bids), "asks": _as(LevelView, answer.asks)}
+            rows = {"orders": [scaled(OrderView, one, one.instrument_id) for one in answer.orders]}
+        case views.BookView(instrument_id=instrument_id):
+            rows = {
+                side: [scaled(LevelView, one, instrument_id) for one in getattr(answer, side)]
+                for side in ("bids", "asks")
+            }
         case _:
             return answer
-    return cast("A", msgspec.structs.replace(cast("msgspec.Struct", answer), **rows))
-
-
-def _as[T: msgspec.Struct](kind: type[T], rows: Sequence[msgspec.Struct]) -> list[T]:
-    return [kind(*msgspec.structs.astuple(row)) for row in rows]
+    return msgspec.structs.replace(answer, **rows)

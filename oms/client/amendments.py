@@ -55,8 +55,6 @@ def changes_in(order: Order, terms: Terms) -> dict[str, object]:
     """Return what the terms of `replace` change. Raises: ValueError if they lack an attribute."""
     former, name = order.terms, f"order {order.urn}"
     terms = (without_stop if order.is_triggered else with_present_stop)(terms, former)
-    if former.peg:
-        terms = replace(terms, is_hidden=not terms.is_peg_shown)
     for term in _OF_TYPE:
         if (value := getattr(terms, term)) and str(value).lower() != str(
             getattr(former, term)
@@ -67,15 +65,23 @@ def changes_in(order: Order, terms: Terms) -> dict[str, object]:
             )
     if terms.min_qty not in (0, former.min_qty):
         raise ValueError("a replace cannot set min_qty, which applies only on entry")
+    if former.peg:  # A peg is hidden unless it has `is_peg_shown`.
+        if former.is_peg_shown and not (terms.is_peg_shown or terms.is_hidden):
+            raise _lacks("is_peg_shown", name, "is_hidden=True")
+        former = replace(former, is_hidden=False)
     for term, removal in _DROPPABLE.items():
         is_set = getattr(former, term) or (term == "lives_s" and order._outlives_day)
         if is_set and not getattr(terms, term):
-            raise ValueError(
-                f"the terms lack the {term} of {name}; to keep it, pass only what changes to"
-                f" amend, and to remove it, call amend(order, {term}={removal})"
-            )
-    named = {term: getattr(terms, term) for term in Changes.__annotations__}
-    return {term: value for term, value in named.items() if value}
+            raise _lacks(term, name, f"{term}={removal}")
+    named = {term: value for term in Changes.__annotations__ if (value := getattr(terms, term))}
+    return named | {"is_hidden": False} if former.peg and terms.is_peg_shown else named
+
+
+def _lacks(term: str, order_name: str, removal: str) -> ValueError:
+    return ValueError(
+        f"the terms lack the {term} of {order_name}; to keep it, pass only what changes to"
+        f" amend, and to remove it, call amend(order, {removal})"
+    )
 
 
 def unchanged_fields(

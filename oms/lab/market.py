@@ -17,7 +17,7 @@ from oms.admin.reserved_account import check_robots
 from oms.admin.samples import GUEST, GUEST_FIRM, demo_config, with_logins
 from oms.client.aio import AsyncClient
 from oms.client.blocking import BlockingOrder, Client
-from oms.client.instrument_units import InstrumentUnits
+from oms.client.instrument_units import InstrumentUnits, units_of_scale
 from oms.client.market_data import MarketData
 from oms.config import VenueConfig, venue_config
 from oms.errors import InvalidArgument
@@ -387,7 +387,9 @@ class Market(FaultInjection):
         instruments = self._venue.directory.instruments
         found = self._seen_venue.engine.book(number_of(symbol, instruments, "instrument"), depth)
         assert found is not None, "the directory has it"
-        use_price_units(found, self._quantity_scale(found.instrument_id))
+        scale, scaled = self._quantity_scale(found.instrument_id), self._scaled_units()
+        units = units_of_scale(scale) if scaled is None else InstrumentUnits(*astuple(scaled))
+        use_price_units(found, scale, units)
         return found
 
     def account(self, firm: str = GUEST_FIRM) -> AccountView:

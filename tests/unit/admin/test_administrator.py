@@ -11,6 +11,7 @@ from oms.admin import Administrator, AdminRejected, InvalidField, fields
 from oms.admin.defined.members import AddParticipant, AddTrader
 from oms.admin.operations import OPERATIONS, QUERIES
 from oms.admin.samples import demo_config
+from oms.client import QuantityUnits
 from oms.config import UserConfig
 from oms.errors import CommandRejected, InvalidConfiguration
 from oms.lab import Market
@@ -47,7 +48,7 @@ def test_the_generated_methods_are_current():
 def test_the_methods_do_not_import_the_command_line():
     program = (
         "import sys; from oms.lab import Market; from oms.local import LocalVenue, venue_host;"
-        "Market().administrator.deposit('GST', 1);"
+        "Market().administrator.deposit('GST', '1');"
         "print([name for name in sys.modules if name.startswith(('oms.cli.', 'typer'))])"
     )
     done = subprocess.run(
@@ -126,7 +127,7 @@ def test_the_other_operations_have_their_effects(admin):
     admin.set_decimals("YEW", 1)
     admin.set_fees(1, to="GST", maker="-0.2")
     admin.assign_fees("HRB", 1)
-    admin.set_limits("HRB", long_limit=7)
+    admin.set_limits("HRB", long_limit=QuantityUnits(7))
     admin.set_risk(account="HRB", max_open_orders=3)
     admin.set_self_trade("HRB", "newest")
     admin.restrict("YEW", no_short=True)
@@ -168,7 +169,7 @@ INVALID = [
     ("name", lambda admin: admin.add_trader("GUEST")),
     ("name", lambda admin: admin.add_trader("\ud800")),
     ("account", lambda admin: admin.add_trader("NORA", account="GST")),
-    ("cash", lambda admin: admin.add_trader("NORA", cash=-1)),
+    ("cash", lambda admin: admin.add_trader("NORA", cash="-1")),
     ("shares", lambda admin: admin.add_trader("NORA", shares={"NONE": 1})),
     ("shares", lambda admin: admin.add_trader("NORA", shares={"ALDER": 0})),
     ("password", lambda admin: admin.add_trader("NORA", password="")),

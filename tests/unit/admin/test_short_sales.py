@@ -21,7 +21,7 @@ NOTE = "without short collateral"
 def short_100_with_no_buying_power():
     desk = Desk()
     desk.admin.set_risk(account="ME", short_collateral=True)
-    desk.admin.deposit("ME", -995_000)
+    desk.admin.deposit("ME", "-995000")
     desk.sell_short(100)
     return desk
 
@@ -35,7 +35,7 @@ def test_the_proceeds_are_not_available():
     account = desk.me.account()
     assert (account.cash, account.available_cash) == (10_000, 0)
     with pytest.raises(AdminRejected, match=r"0\.00 USD available, after 10,000\.00 of collateral"):
-        desk.admin.deposit("ME", -1)
+        desk.admin.deposit("ME", "-1")
 
 
 def test_an_ouch_rejection_has_the_required_and_the_available_amount():
@@ -93,7 +93,7 @@ def test_a_dividend_and_a_delisting_name_the_overdrawn_account():
     accounts = [desk.admin.account(name) for name in ("ME", "BANK")]
     columns = risk_tables(desk.admin.directory(), accounts)[-1].columns
     assert [list(map(str, one.cells)) for one in columns] == [["ME"], ["-200.00 USD"]]
-    assert overdrawn(desk.admin.delist(SYMBOL, price=101, key=2)) == [text.format("-300.00")]
+    assert overdrawn(desk.admin.delist(SYMBOL, price="101", key=2)) == [text.format("-300.00")]
 
 
 def test_a_bust_names_an_overdrawn_account_without_the_setting():
@@ -101,7 +101,7 @@ def test_a_bust_names_an_overdrawn_account_without_the_setting():
     desk.admin.set_risk(account="ME", short_collateral=False)
     desk.sell_short(100)
     desk.sell_short(100)
-    desk.admin.deposit("ME", -1_005_000)
+    desk.admin.deposit("ME", "-1005000")
     assert overdrawn(desk.admin.bust(1)) == []
     (note,) = overdrawn(desk.admin.bust(2))
     assert note == "account ME is overdrawn: its buying power is -5,000.00 USD"

@@ -177,6 +177,17 @@ def test_the_terms_of_a_replace_drop_nothing_by_omission(terms):
     assert not getattr(removed.terms, name)
 
 
+def test_the_terms_of_a_replace_show_or_hide_a_peg_only_by_name():
+    client = quoted_market().client("A")
+    order = client.enter("AA", "BUY", 100, "9.50", terms=Terms(peg="primary"))
+    shown = client.replace(order, 100, "9.60", terms=Terms(is_peg_shown=True)).outcome(1).order
+    assert (shown.terms.is_peg_shown, shown.terms.is_hidden) == (True, False)
+    with pytest.raises(ValueError, match="the terms lack the is_peg_shown"):
+        client.replace(shown, 100, "9.70", terms=Terms(lives_s=60))
+    hidden = client.replace(shown, 100, "9.70", terms=Terms(is_hidden=True)).outcome(1).order
+    assert (hidden.terms.is_peg_shown, hidden.terms.is_hidden) == (False, True)
+
+
 @pytest.mark.parametrize("change", ["replace", "amend"])
 @pytest.mark.parametrize("fault", ["lost", "cut"])
 def test_a_change_whose_response_is_lost_has_its_own_outcome(change, fault):

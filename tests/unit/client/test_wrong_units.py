@@ -158,6 +158,7 @@ def test_the_administrator_and_the_counterparty_read_numbers_as_the_client_does(
         lambda: admin.add_trader("NEW", shares={"AA": 5}),
         lambda: admin.add_instrument("BB", reference_price=12),
         lambda: admin.set_limits("A", max_order_qty=100),
+        lambda: admin.set_limits("A", max_order_qty="100"),
     ):
         with pytest.raises(InvalidField, match=r"may count .*; pass .*, or "):
             call()
@@ -176,6 +177,22 @@ def test_the_administrator_and_the_counterparty_read_numbers_as_the_client_does(
     assert client.enter(*SELL, admin.orders("A").orders[0].price).price == 1_201
     with pytest.raises(OrderRejected):
         client.enter("AA", "SELL", "100.01", "12.01").outcome(1)
+
+
+def test_a_price_of_the_administrator_or_a_book_is_that_of_one_share_in_every_form():
+    market = fractional_market(reference_price="12.00")
+    admin = market.administrator
+    market.client("A").enter(*BUY, "12.00").outcome(1)
+    for price in (
+        admin.directory().instruments[0].reference_price,
+        admin.book("AA").bids[0].price,
+        admin.orders("A").orders[0].price,
+        market.book("AA").bids[0].price,
+    ):
+        assert price.text == "12.00"
+        for form in (price, price.text, price.decimal):
+            admin.set_last_price("AA", form)
+            assert admin.directory().instruments[0].last_price == 1_200
 
 
 @pytest.mark.parametrize("idle_s", [0, 60])

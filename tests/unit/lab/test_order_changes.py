@@ -129,16 +129,15 @@ def test_a_dividend_and_a_delisting_are_named_as_the_causes_of_cancels():
     assert other.why == "the instrument was delisted"
 
 
-def test_an_invalid_replace_is_named_as_the_cause_of_the_cancel():
+def test_an_invalid_replace_is_rejected_with_its_cause_and_the_next_one_applies():
     client = make_market().client("A")
     order = client.enter("AA", "BUY", 10, "9.90")
     invalid, late = client.replace(order, 10, "9.905"), client.replace(order, 10, "9.80")
-    with pytest.raises(OrderRejected, match="canceled the original order: BAD_PRICE"):
+    with pytest.raises(OrderRejected, match="the original order is unchanged: PRICE_OFF_TICK"):
         invalid.outcome(1)
     assert (invalid.state, invalid.reject_reason) == (OrderState.IGNORED, RejectCode.BAD_PRICE)
-    assert order.state is OrderState.CANCELED
-    assert order.why.startswith("its replacement was rejected: BAD_PRICE")
-    assert "was not open" in late.why
+    late.outcome(1)
+    assert (client.open_orders(), late.price.text) == ([late], "9.80")
 
 
 def test_a_split_is_named_as_the_cause_of_a_cancel():
