@@ -131,4 +131,4 @@ def with_price_units[A](answer: A, fractional: ReadFractional) -> A:
             }
         case _:
             return answer
-    return msgspec.structs.replace(answer, **rows)
+    return cast("A", msgspec.structs.replace(cast("msgspec.Struct", answer), **rows))

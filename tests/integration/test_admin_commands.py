@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from oms.client import QuantityUnits
 from oms.client import orders as o
 from oms.client.blocking import Client
 from oms.client.errors import OrderRejected
@@ -181,11 +182,11 @@ def test_an_operator_gives_quantities_decimals(venue):
         Client.connect(venue.gateway_addresses, "PIA", "P") as pia,
         Client.connect(venue.gateway_addresses, "PAUL", "P") as paul,
     ):
-        pia.enter("NUTS", "BUY", 125, price_units("9.96", 2)).outcome(20)
+        pia.enter("NUTS", "BUY", "1.25", price_units("9.96", 2)).outcome(20)
         assert "1.25" in admin(venue, "show", "orders", "PIA")
         assert "9.96" in admin(venue, "show", "book", "NUTS")
-        paul.enter("NUTS", "SELL", 125, price_units("9.96", 2)).outcome(20)
-        pia.enter("GOLD", "BUY", 50, price_units("250000.50", 2)).outcome(20)
+        paul.enter("NUTS", "SELL", "1.25", price_units("9.96", 2)).outcome(20)
+        pia.enter("GOLD", "BUY", QuantityUnits(50), price_units("250000.50", 2)).outcome(20)
     account = admin(venue, "show", "account", "NP")
     assert "4.25" in account
     assert "999,987.55" in account  # less 1.25 x 9.96

@@ -145,7 +145,7 @@ def test_a_dividend_and_a_delisting_are_paid_once_across_kills(venue, config, se
 def test_a_day_ends_and_begins_while_leaders_die(venue, config, seed):
     """Every DAY order expires once, in sweeps that another leader goes on with."""
     cheapest = min(config.instruments, key=lambda one: float(one.reference_price))
-    price = round(float(cheapest.reference_price) * 0.85 * 100) * 100
+    price = f"{float(cheapest.reference_price) * 0.85:.2f}"
 
     async def script(load):
         guest = await TapedClient.connect(venue.gateway_addresses, GUEST, load.passwords[GUEST])

@@ -14,7 +14,6 @@ from oms.check.history import SUFFIX, Recorder
 from oms.check.judge import check
 from oms.cli.main import app
 from oms.client.aio import AsyncClient
-from oms.messages.decimals import to_units
 from tests.support.page_examples import assert_same_output, shown_command
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
@@ -44,7 +43,7 @@ async def play(venue, config, users, histories, seed):
     """Kill the leader, then a gateway, under load."""
     draw = random.Random(seed)
     loop = asyncio.get_running_loop()
-    price = to_units(config.instruments[0].reference_price, "reference_price")
+    price = config.instruments[0].reference_price
     recorders = [Recorder(histories / f"{one.user}{SUFFIX}", one.user) for one in users]
     clients = [
         await AsyncClient.connect(

@@ -91,7 +91,7 @@ def test_a_peg_follows_the_market_and_trades_between_two_ticks(venue, config):
         assert (taken.last_price, taken.last_qty) == (middle + 7 * tick // 2, 5)
         assert (given.order, given.liquidity, given.match_id) == (peg, "J", taken.match_id)
         further = maker.replace(
-            peg, 20, middle + 50 * tick, terms=o.Terms(peg="midpoint", peg_offset=-tick)
+            peg, 20, middle + 50 * tick, terms=o.Terms(peg="midpoint", peg_offset=PriceUnits(-tick))
         )
         further.outcome(20)
         assert further.leaves_qty == 15
@@ -323,7 +323,7 @@ def test_stop_orders_survive_the_leader_that_they_were_sent_to(venue, config):
         client_of(venue, config, "MAKE2") as maker,
         client_of(venue, config, TAKER) as taker,
     ):
-        trails = owner.enter(symbol, "SELL", 10, None, terms=o.Terms(trail=5 * tick))
+        trails = owner.enter(symbol, "SELL", 10, None, terms=o.Terms(trail=PriceUnits(5 * tick)))
         waits = owner.enter(symbol, "SELL", 7, None, terms=o.Terms(stop_price=middle - 8 * tick))
         assert trails.outcome(20).order.terms.trail == 5 * tick
         assert waits.outcome(20).order.terms.stop_price == middle - 8 * tick

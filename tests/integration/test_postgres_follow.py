@@ -149,7 +149,7 @@ def follow_through_failures(server, venue, exporter, backup):
     check(6)
     for words in SCALED_INSTRUMENT:
         admin(venue, words)
-    trade(venue, 700, "OAK", price_units("10.00", 2))
+    trade(venue, "7", "OAK", price_units("10.00", 2))
     check(7)
 
     oms("backup", backup, *place(venue))

@@ -82,7 +82,7 @@ def test_the_commands_print_what_the_page_shows(coins):
 def test_a_stop_loss_fills_beyond_a_gap_and_pays_its_fee(coins):
     with Client.connect(coins.gateway_addresses, BOT, password_of(coins, BOT), from_seq=0) as bot:
         terms = Terms(stop_price=price_units("140", 2))
-        stop = bot.enter("SOLUSDT", "SELL", 10_00, None, terms=terms)
+        stop = bot.enter("SOLUSDT", "SELL", "10", None, terms=terms)
         stop.outcome(timeout=30)
         assert coins.paths.start("SOLUSDT", "gap to 100.01").wait().price == Decimal("100.01")
         assert (stop.wait(timeout=30).name, stop.avg_price) == ("FILLED", 100_00)

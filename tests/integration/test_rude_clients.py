@@ -11,6 +11,7 @@ import pytest
 
 from oms.admin.samples import GUEST
 from oms.bounds import CLIENT_FRAME_BYTES_MAX
+from oms.client import PriceUnits
 from oms.client.errors import ConnectionLost
 from oms.messages.enums import Protocol
 from oms.wire import ouch, soupbin
@@ -43,7 +44,7 @@ def test_the_newest_login_holds_and_the_stream_has_no_seam(venue, config, seed):
     clients: list[TapedClient] = []
 
     async def script(load):
-        symbol, price = config.instruments[0].symbol, low_price(config)
+        symbol, price = config.instruments[0].symbol, PriceUnits(low_price(config))
         password = load.passwords[GUEST]
         for turn in range(TAKE_OVERS):
             first = clients[-1].taped.next_seq if clients else 1

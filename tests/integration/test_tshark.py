@@ -8,7 +8,7 @@ import shutil
 
 import pytest
 
-from oms.client import Client
+from oms.client import Client, PriceUnits
 from oms.client.errors import OrderRejected
 from tests.support.recording_proxy import RecordingProxy
 from tests.tshark.checker import check_capture
@@ -30,7 +30,7 @@ def connect(address, user, from_seq=1):
 def price_at(config, offset):
     """A price some ticks of 0.01 from the first instrument's reference."""
     units = round(float(config.instruments[0].reference_price) * 100)
-    return (units + offset) * 100
+    return PriceUnits((units + offset) * 100)
 
 
 def settle(orders):
@@ -65,7 +65,8 @@ def busy_rounds(maker, taker, config):
         maker.cancel(buy, 250)
         moved = maker.replace(sell, 400, ask + 100)
         settle([*takes, moved])
-        maker.replace(moved, 500, ask + 1)  # off the tick: cancels the original
+        maker.replace(moved, 500, ask + 1)  # The price is off the tick.
+        maker.cancel(moved)
         maker.cancel(buy)
         maker.cancel(buy)  # superfluous: no answer at all
     assert maker.query_account() > ROUNDS

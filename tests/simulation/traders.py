@@ -13,6 +13,7 @@ from oms.client import orders as o
 from oms.client.aio import CLIENT_SILENT_S
 from oms.client.errors import ClientError, LoginShared
 from oms.client.links import OrderRequest
+from oms.client.prices import PriceUnits
 from oms.client.session import SessionState
 from oms.messages.enums import Side
 from tests.simulation.client_histories import ClientHistories
@@ -21,7 +22,7 @@ from tests.simulation.parties import LoopProcess
 from tests.simulation.seams import Seams
 from tests.support.crash_load import TapedClient
 
-_PRICE: Final = 1_000_000
+_PRICE: Final = PriceUnits(1_000_000)
 _TICK: Final = 100
 _CONNECT_S: Final = 6.0
 _VISIT_S: Final = 60.0  # it is killed before
@@ -189,7 +190,7 @@ class TraderProcess(LoopProcess):
         self.tapes[-1].orders += link.orders
         self.tapes[-1].links.append([*link.orders])
 
-    def _price(self) -> int:
+    def _price(self) -> PriceUnits:
         return _PRICE + self._draw.randrange(-8, 9) * _TICK
 
     def told(self, event: o.AnyEvent) -> None:

@@ -79,9 +79,9 @@ def test_quantities_with_decimals(tmp_path):
     market.admin("instrument", "scales", "ELM", 2)
     market.admin("phase", "ELM", "CONTINUOUS")
     client = market.client()
-    client.enter("ELM", "BUY", 300, PriceUnits(2_001)).outcome()
+    client.enter("ELM", "BUY", "3", PriceUnits(2_001)).outcome()
     market.sleep(2)
-    client.enter("ELM", "BUY", 300, PriceUnits(2_001)).outcome()
+    client.enter("ELM", "BUY", "3", PriceUnits(2_001)).outcome()
     market.save(tmp_path / "day.log")
     row = told(tmp_path / "day.log", "ELM", "--levels", "1").splitlines()[1]
     assert row.split(",")[1:] == ["20.01", "", "", "3", "", "20.01", "3", "", ""]

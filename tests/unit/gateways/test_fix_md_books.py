@@ -137,8 +137,8 @@ def test_busts_correct_the_published_trades_also_of_an_auction(rig, begin):
 def test_fractional_quantities_and_a_split(rig):
     client = rig.client()
     books = subscribe(client, "GOLD", "OAK")
-    rig.enter("GOLD", "BUY", 125, 249_950)
-    rig.enter("GOLD", "SELL", 5, 249_950)
+    rig.enter("GOLD", "BUY", "1.25", "2499.50")
+    rig.enter("GOLD", "SELL", "0.05", "2499.50")
     rig.enter("OAK", "BUY", 10, "99.00", terms=OVERNIGHT)
     client.read(books)
     assert books.levels("GOLD") == ([(Decimal("2499.5"), Decimal("1.2"), 1)], [])
