@@ -22,11 +22,14 @@ STEP: Final = np.dtype(
     ]
 )  # fmt: skip
 
-# The flags of a step. The compiled loop reads the first two.
+# The flags of a step.
 NAMED: Final = 1  # `detail` is the recorded order id, which becomes the client order id
 MARKED: Final = 2  # `detail` is an order's number << 32 | the most that it may have left
 EXECUTION: Final = 4  # the aggressor of a recorded execution
 CONTINUED: Final = 8  # a further part of the same recorded execution
+PHASE: Final = 16  # The step changes the phase.
+CANCELS: Final = 32  # The step cancels the strategy's orders in the instrument.
+EXPIRES: Final = 64  # The step ends the strategy's day orders in the instrument.
 
 # The forms of each instrument. The form for selling follows the one for buying.
 ORDER: Final = 0
@@ -34,7 +37,9 @@ AGGRESSOR: Final = 2
 CANCEL: Final = 4
 HALT: Final = 5
 RESUME: Final = 6
-FORM_COUNT: Final = 7
+CALL: Final = 7
+CLOSE: Final = 8
+FORM_COUNT: Final = 9
 
 ACCOUNT_ID: Final = 1  # of the recorded orders
 SESSION_ID: Final = 2
@@ -58,6 +63,6 @@ def forms_of(instrument_count: int) -> bytes:
         commands.append(CancelOrder(*signed, 0, 0))
         commands += [
             SetPhase(EXCHANGE_SESSION_ID, 1, 0, _FOREVER, instrument_id, phase)
-            for phase in (Phase.HALTED, Phase.CONTINUOUS)
+            for phase in (Phase.HALTED, Phase.CONTINUOUS, Phase.OPENING_AUCTION, Phase.CLOSED)
         ]
     return b"".join(pack_batch(0, [command]) for command in commands)

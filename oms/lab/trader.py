@@ -27,7 +27,7 @@ _RANGES: Final = {
 }  # fmt: skip
 _CODES: Final = {
     "side": (frozenset(map(int, Side)), "1 to buy, 2 to sell, or 5 to sell short"),
-    "tif": (frozenset(map(int, TimeInForce)), "1 for DAY, 3 for IOC, or 4 for FOK"),
+    "tif": (frozenset(map(int, TimeInForce)), "1 for DAY, 2 for GTC, 3 for IOC, or 4 for FOK"),
 }
 
 
@@ -65,7 +65,7 @@ class Trader(Member):
             side: 1 to buy, 2 to sell, or 5 to sell short.
             qty: The quantity in lots. A lot is normally one share.
             price: The limit price in units of 0.0001, so 5853300 means 585.33.
-            tif: The time in force: 1 for DAY, 3 for IOC, or 4 for FOK.
+            tif: The time in force: 1 for DAY, 2 for GTC, 3 for IOC, or 4 for FOK.
             name: An optional client order ID of up to 14 bytes.
 
         Raises:
@@ -95,7 +95,7 @@ class Trader(Member):
             side: The side of the entry: 1 to buy, 2 to sell, or 5 to sell short.
             qty: The quantity of each order, in lots.
             price: The limit price of the entry in units of 0.0001.
-            tif: The time in force of the entry: 1 for DAY, 3 for IOC, or 4 for FOK.
+            tif: The time in force of the entry: 1 for DAY, 2 for GTC, 3 for IOC, or 4 for FOK.
             take_profit: The limit price of the take-profit leg in units of 0.0001, or 0 for none.
             stop_loss: The stop price of the stop-loss leg in units of 0.0001, or 0 for none.
 

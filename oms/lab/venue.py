@@ -259,7 +259,8 @@ class Venue(Clock):
             report_lack_of_memory(error, self.engine.abandon)
             raise
         self.now_ns = max(self.now_ns, until_ns)
-        if reader is not None and self.now_ns - self.engine.last_timestamp_ns > QUIET_NS_MAX:
+        is_quiet = self.now_ns - self.engine.last_timestamp_ns > QUIET_NS_MAX
+        if reader is not None and is_quiet and (self.tape is None or self.tape.is_over):
             raise CommandRejected(
                 what="the program is waiting for an event that will not arrive",
                 why="the market has had no activity for six hours of simulated time",

@@ -61,6 +61,7 @@ class TapeBook:
     out_of_turn: Final[int]
     crossing: Final[int]
     halts: Final[int]
+    before_opening: Final[int]
     skipped: Final[dict[str, int]]
     def __init__(
         self,

@@ -19,6 +19,17 @@ cdef enum:
     MARKED = 2
     EXECUTION = 4
     CONTINUED = 8
+    PHASE = 16
+    CANCELS = 32
+    EXPIRES = 64
+
+cdef enum:  # The further prices of a HALT message (oms/lab/backtest/closures.py).
+    GAP = 2
+    NIGHT = 3
+    END = 4
+    CALL = 5
+    OPEN = 6
+    LAST_QUOTE = 7
 
 cdef enum:  # The form for selling follows the one for buying.
     FORM_ORDER = 0
@@ -26,6 +37,8 @@ cdef enum:  # The form for selling follows the one for buying.
     FORM_CANCEL = 4
     FORM_HALT = 5
     FORM_RESUME = 6
+    FORM_CALL = 7
+    FORM_CLOSE = 8
 
 
 @cython.final
@@ -72,22 +85,25 @@ cdef class TapeBook(SharedBook):
     cdef StepWriter writer
     cdef int first_form
     cdef int64_t midnight_ns, tick, fine_below
-    cdef bint has_hidden_sides, is_halted
+    cdef bint has_hidden_sides, is_halted, is_calling
+    cdef int closure  # The form that has closed the market for a pause of the data, or 0.
+    cdef int phase  # The form of the last phase.
     cdef Rows rows  # the loaded messages
     cdef Py_ssize_t row  # the next of them
     cdef Index swept  # the numbers of orders that traded without an execution, by order ID
-    cdef readonly int64_t hidden, out_of_turn, crossing, halts
+    cdef readonly int64_t hidden, out_of_turn, crossing, halts, before_opening
     cdef readonly dict skipped  # the number of messages by reason
 
     def __cinit__(
         self, StepWriter writer not None, *, int first_form, int64_t midnight_ns, int64_t tick,
         int64_t fine_below, bint has_hidden_sides,
     ):
-        if tick <= 0 or not 0 <= first_form <= <int>UINT16_MAX - <int>FORM_RESUME:
+        if tick <= 0 or not 0 <= first_form <= <int>UINT16_MAX - <int>FORM_CLOSE:
             raise ValueError(f"a book cannot have the tick {tick} and the form {first_form}")
         self.writer, self.first_form, self.midnight_ns = writer, first_form, midnight_ns
         self.tick, self.fine_below, self.has_hidden_sides = tick, fine_below, has_hidden_sides
         self.rows, self.swept, self.skipped = Rows(sizeof(Message)), Index(), {}
+        self.phase = FORM_RESUME
 
     def load(self, messages):
         """Provide the next block of messages for `write_in_order`."""
@@ -153,9 +169,10 @@ cdef class TapeBook(SharedBook):
     cdef int execute(self, Message* message) except -1:
         cdef Owner* owner = <Owner*>self.by_id.get(message.order_id)
         cdef int64_t key, size = message.size
-        if self.is_halted:
+        if self.phase != FORM_RESUME:
             if owner:
                 self.reduce(message.order_id, size)
+            self.before_opening += not self.is_halted
             return self.skip("in_halt")
         if not owner:
             # The order is older than all others, so only a better price would have traded first.
@@ -204,7 +221,7 @@ cdef class TapeBook(SharedBook):
             self.has_hidden_sides = True
         if not (self.has_hidden_sides and direction in (1, -1)):
             direction = self.resting_side(message.price)
-        if self.is_halted:
+        if self.phase != FORM_RESUME:
             return self.skip("in_halt")
         if not direction or message.price <= 0:
             return self.skip("unknown_side")
@@ -269,10 +286,24 @@ cdef class TapeBook(SharedBook):
         return 0
 
     cdef int change_phase(self, int64_t state) except -1:
-        if state == (RESUMED if self.is_halted else HALTED):
-            self.is_halted = not self.is_halted
-            self.halts += self.is_halted
-            self.add_step(FORM_HALT if self.is_halted else FORM_RESUME, &self.writer.phase_count)
+        cdef int flags = CANCELS if state == GAP else EXPIRES if state == NIGHT else 0
+        cdef int phase
+        if state == LAST_QUOTE:  # No order has the number 0, so the step only extends the day.
+            return self.send_cancel(0, 0, 0)
+        if state == HALTED or state == RESUMED:
+            self.halts += state == HALTED and not self.is_halted
+            self.is_halted = state == HALTED
+        elif state == GAP or state == NIGHT or state == END:
+            self.closure = FORM_HALT if state == GAP else FORM_CLOSE
+        elif state == CALL:
+            self.closure, self.is_calling = 0, True
+        elif state == OPEN:
+            self.is_calling = False
+        phase = FORM_HALT if self.is_halted else FORM_CALL if self.is_calling else FORM_RESUME
+        phase = self.closure or phase
+        if phase != self.phase or flags:
+            self.phase = phase
+            self.add_step(phase, &self.writer.phase_count).flags = PHASE | flags
         return 0
 
     cdef Step* add_step(self, int form, uint32_t* sequence) except NULL:

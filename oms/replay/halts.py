@@ -4,7 +4,8 @@ An exchange collects orders during a halt or a call without matching them, so th
 is left of them when trading resumes is entered at that moment, in the original order.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from itertools import chain
 from typing import Final
 
 import numpy as np
@@ -50,6 +51,13 @@ def without_momentary_halts(messages: Messages) -> Messages:
         return messages
     rows = np.append(places[:-1][is_momentary], places[1:][is_momentary])
     return np.delete(_as_bytes(messages), rows).view(messages.dtype)
+
+
+def with_rows(messages: Messages, places: Sequence[int], rows: Messages) -> Messages:
+    """A copy in which each of the rows precedes the message at its place. The places are sorted."""
+    parts = np.split(_as_bytes(messages), places)
+    pairs = zip(np.split(_as_bytes(rows), len(rows)), parts[1:], strict=True)
+    return np.concatenate([parts[0], *chain.from_iterable(pairs)]).view(messages.dtype)
 
 
 def held_blocks(messages: Messages) -> Iterator[Messages]:

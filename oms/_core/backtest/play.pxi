@@ -49,6 +49,7 @@ cdef class Tape:
     cdef readonly bytearray best
     cdef public object noted  # a bytearray for marks of all that recorded orders lose, or None
     cdef public uint64_t at, end
+    cdef public int64_t last_ns  # Later entries are not part of the recording.
     cdef readonly bytes forms  # if there are any, `entries` has steps (steps.pxi)
     cdef StepEntry expanded  # the entry of the step that ends at `expanded_end`
     cdef uint64_t expanded_end
@@ -63,7 +64,7 @@ cdef class Tape:
         PyObject_GetBuffer(entries, &self.data, PyBUF_SIMPLE)
         PyObject_GetBuffer(limits, &self.marks, PyBUF_SIMPLE)
         self.entries, self.limits, self.instrument_id, self.at = entries, limits, instrument_id, at
-        self.best, self.end = bytearray(), self.data.len
+        self.best, self.end, self.last_ns = bytearray(), self.data.len, INT64_MAX
         self.takers, self.takens = {}, {}
         self.is_own = <uint8_t*>calloc(PLAYED_SESSIONS, 1)
         if self.is_own == NULL:
@@ -81,7 +82,7 @@ cdef class Tape:
         other.mark, other.clock, other.gave_way = self.mark, self.clock, self.gave_way
         other.bid, other.ask = self.bid, self.ask
         other.best += self.best
-        other.end = self.end
+        other.end, other.last_ns = self.end, self.last_ns
         other.takers, other.takens = dict(self.takers), dict(self.takens)
         memcpy(other.is_own, self.is_own, PLAYED_SESSIONS)
         return other
@@ -92,7 +93,7 @@ cdef class Tape:
         state = (
             self.mark, self.clock, self.gave_way, self.bid, self.ask, self.end, self.best,
             self.other_best, self.other_prices, self.takers, self.takens,
-            self.is_own[:PLAYED_SESSIONS],
+            self.is_own[:PLAYED_SESSIONS], self.last_ns,
         )
         return Tape, (entries, self.limits, self.instrument_id, self.at, self.forms), state
 
@@ -100,7 +101,7 @@ cdef class Tape:
         cdef bytes is_own
         (
             self.mark, self.clock, self.gave_way, self.bid, self.ask, self.end, self.best,
-            self.other_best, self.other_prices, self.takers, self.takens, is_own,
+            self.other_best, self.other_prices, self.takers, self.takens, is_own, self.last_ns,
         ) = state
         memcpy(self.is_own, PyBytes_AS_STRING(is_own), min(len(is_own), <int>PLAYED_SESSIONS))
 
@@ -126,12 +127,16 @@ cdef class Tape:
 
     @property
     def is_over(self):
-        return next_entry(self) == NULL
+        return is_after_recording(self, next_entry(self))
 
     @property
     def next_ns(self):
         cdef const BatchHeader* header = next_entry(self)
         return INT64_MAX if header == NULL else header.timestamp_ns
+
+
+cdef inline bint is_after_recording(Tape tape, const BatchHeader* header) noexcept:
+    return header == NULL or header.timestamp_ns > tape.last_ns
 
 
 cdef inline const BatchHeader* next_entry(Tape tape) except? NULL:
@@ -225,6 +230,9 @@ cdef int finish_step(State* state, Tape tape) except -1:
         mark.session_id = tape.expanded.record.session_id
         mark.user_ref_num, mark.left = step.detail >> 32, <uint32_t>step.detail
         found = cut_back(state, tape, &mark)
+    elif UNLIKELY(step.flags & STEP_PHASE):
+        finish_phase_change(state, tape, step.flags)
+        found = PLAYED_OWN
     return found | look_at_best(state, tape)
 
 
@@ -368,14 +376,40 @@ cdef int note_mark(Tape tape, Mark* mark, uint64_t slot, const State* state) exc
 cdef int cut_back(State* state, Tape tape, const Mark* mark) except -1:
     """Reduce a recorded order to its mark: none has more left than it had."""
     cdef const Order* order = &state.pool.orders[slot_of(state, tape, mark)]
-    cdef Cut cut
     if order.leaves <= mark.left or tape.is_own[order.session_id]:
         return 0
     tape.gave_way += order.leaves - mark.left
+    return play_cut(state, tape, order, <uint32_t>mark.left, False)
+
+
+cdef int finish_phase_change(State* state, Tape tape, uint16_t flags) except -1:
+    """Complete an auction, and end the new participant's orders that the step's flags select."""
+    cdef uint32_t slot, instrument_id = (<PhaseRecord*>&tape.expanded.record).instrument_id
+    cdef bint is_expiry = flags & STEP_EXPIRES != 0
+    cdef const Order* order
+    finish_work(state, tape)
+    if not flags & (STEP_CANCELS | STEP_EXPIRES):
+        return 0
+    for slot in range(1, state.pool.highest + 1):
+        order = &state.pool.orders[slot]
+        if not (order.leaves and tape.is_own[order.session_id]):
+            continue
+        if is_expiry and order.time_in_force in (TIF_GTC, TIF_GTD, TIF_GTT):
+            continue
+        if order.instrument_id == instrument_id:
+            play_cut(state, tape, order, 0, is_expiry)
+            finish_work(state, tape)
+    return 0
+
+
+cdef int play_cut(
+    State* state, Tape tape, const Order* order, uint32_t left, bint is_expiry
+) except -1:
+    cdef Cut cut
     memset(&cut, 0, sizeof(Cut))
     cut.record.kind, cut.record.session_id = COMMAND_CUT_ORDER, order.session_id
     cut.record.order_id, cut.record.user_ref_num = order.order_id, order.user_ref_num
-    cut.record.left = <uint32_t>mark.left
+    cut.record.left, cut.record.is_expiry = left, is_expiry
     cut.header.marker, cut.header.version, cut.header.count = BATCH_MARKER, BATCH_VERSION, 1
     cut.header.timestamp_ns = state.numbers.last_timestamp + 1
     return play_entry(state, tape, &cut.header, False)

@@ -210,7 +210,7 @@ cdef int step_seat(Seat seat, int64_t duration_ns, int wake_on) except -1:
             seat.tape.log, seat.tape.has_log, seat.tape.events = bytearray(), False, None
         run_or_abandon(seat, until_ns)
     seat.wake_on = 0
-    if next_entry(seat.tape) != NULL:
+    if not is_after_recording(seat.tape, next_entry(seat.tape)):
         return 1
     seat.steps_after_end += 1
     if seat.steps_after_end > STEPS_AFTER_END_MAX:
@@ -260,7 +260,7 @@ cdef int run_alone(Seat seat, int64_t until_ns) except -1:
 
 cdef inline bint is_step_over(Seat seat, const BatchHeader* header) noexcept:
     """Whether a step ends before its time. It never ends between messages of the same time."""
-    if header != NULL:
+    if not is_after_recording(seat.tape, header):
         return seat.woken & seat.wake_on and header.timestamp_ns > seat.clock.now_ns
     return seat.woken & seat.wake_on or (seat.is_open_ended and seat.arrived == seat.commands.size)
 

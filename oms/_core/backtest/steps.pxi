@@ -20,6 +20,9 @@ cdef struct Step:
 cdef enum:
     STEP_NAMED = 1
     STEP_MARKED = 2
+    STEP_PHASE = 16
+    STEP_CANCELS = 32
+    STEP_EXPIRES = 64
 
 cdef struct StepEntry:
     BatchHeader header

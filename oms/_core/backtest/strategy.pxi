@@ -16,7 +16,7 @@ cdef enum:
 # The words that an argument accepts, by the name of the argument.
 STRATEGY_WORDS = {
     "side": {"BUY": 1, "SELL": -1},
-    "tif": {"DAY": TIF_DAY, "IOC": TIF_IOC, "FOK": TIF_FOK},
+    "tif": {"DAY": TIF_DAY, "GTC": TIF_GTC, "IOC": TIF_IOC, "FOK": TIF_FOK},
     "until": {"book": WAKE_BOOK, "best": WAKE_BEST, "fill": WAKE_FILL},
 }
 cdef dict _SIDES = STRATEGY_WORDS["side"]
@@ -208,7 +208,7 @@ cdef class Strategy:
         Args:
             price: The limit price in ticks, or None for a market order.
             qty: The quantity in lots. A lot is normally one share.
-            tif: The time in force: "DAY", "IOC" or "FOK".
+            tif: The time in force: "DAY", "GTC", "IOC" or "FOK". Only "GTC" outlasts a night.
             post_only: Whether the venue cancels the order instead of letting it take liquidity.
 
         Returns:
@@ -226,7 +226,7 @@ cdef class Strategy:
         Args:
             price: The limit price in ticks, or None for a market order.
             qty: The quantity in lots. A lot is normally one share.
-            tif: The time in force: "DAY", "IOC" or "FOK".
+            tif: The time in force: "DAY", "GTC", "IOC" or "FOK". Only "GTC" outlasts a night.
             post_only: Whether the venue cancels the order instead of letting it take liquidity.
 
         Returns:

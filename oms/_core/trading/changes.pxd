@@ -140,10 +140,11 @@ cdef inline void apply_cut_order(State* state, const CutRecord* record) noexcept
     cdef Instrument* instrument
     cdef Top before
     cdef uint32_t cut
+    cdef bint is_expiry = record.is_expiry and state.numbers.rule_version >= RULES_CUT_EXPIRY
     if slot == 0 or order.leaves <= record.left:
         return
     if record.left == 0:
-        take_away(state, slot, CANCELED_SUPERVISORY, 0)
+        take_away(state, slot, CANCELED_CLOSED if is_expiry else CANCELED_SUPERVISORY, 0)
         return
     cut = order.leaves - record.left
     instrument = &state.instruments[order.instrument_id]

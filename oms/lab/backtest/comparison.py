@@ -45,11 +45,13 @@ def compare(
     for listing, count in zip(listings, counts, strict=True):
         recorded, number = listing.recorded, listing.instrument.instrument_id
         executions = int((recorded.messages["kind"] == int(Kind.EXECUTE)).sum())
+        if recorded.executions is not None:
+            executions = recorded.executions
         seconds = weights * (stated["instrument_id"] == number)
         agreements.append(
             Agreement(
                 symbol=listing.instrument.symbol,
-                executions=executions if recorded.executions is None else recorded.executions,
+                executions=max(executions - count.before_opening, player.reproduced[number]),
                 reproduced=player.reproduced[number], hidden=count.hidden,
                 orders=player.orders[number],
                 rejected={

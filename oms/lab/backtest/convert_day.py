@@ -210,7 +210,6 @@ def _prepared(listings: list[Listing], bar: Bar, *, has_us_stock_in_utc: bool) -
         units=listings[0].recorded.units,
         time_zone=listings[0].recorded.time_zone,
         opens_ns=min(midnight + max(0, int(times[0]) - BEFORE_NS) for midnight, times in spans),
-        has_halts=any(one.halts for one in counts),
     )
     venue, _ = plan.open(fees={})
     alone, agreements = compare(venue.engine.snapshot(), tape.copy(), listings, counts, bar=bar)

@@ -1,4 +1,4 @@
-"""The warnings about fills that the recorded market would not have given. Pure.
+"""The warnings about fills that depend on what the recording cannot tell. Pure.
 
 Called by `run_of.py`. The fills and orders have the columns of `runner.Record`.
 """
@@ -7,20 +7,19 @@ from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
+from oms.errors import InvalidArgument
 from oms.history.contract_values import BPS
+from oms.lab.backtest.closures import CURRENT_NS_MIN
 from oms.lab.backtest.day_venue import DayInstrument
-from oms.lab.backtest.midpoints import UPDATE_NS_MAX
 from oms.lab.backtest.valuation import Contract
-from oms.lab.performance import is_self_trade
+from oms.lab.performance import CANCELED, is_self_trade
 from oms.lab.tape import Rows
 from oms.replay.edges import edge_prices, is_beyond_edge
 
 if TYPE_CHECKING:
     from oms.lab.backtest.recorded import RecordedDay
 
-_NS: Final = 1_000_000_000
-AFTER_END_NS: Final = _NS  # The last book counts as current for so long, plus the round trip.
-REOPENING_NS: Final = _NS  # The orders that waited during a halt arrive within this time.
+CANCELS_WITHIN_NS: Final = 1_000_000  # The entries that cancel orders follow each other closely.
 
 
 def fill_warnings(day: RecordedDay, fills: Rows, orders: Rows) -> list[str]:
@@ -34,15 +33,13 @@ def fill_warnings(day: RecordedDay, fills: Rows, orders: Rows) -> list[str]:
     for contract in day.internals.contracts:
         one = contract.instrument
         others = fills[~is_own & (fills["instrument_id"] == one.instrument_id)]
+        texts += _canceled_at_gaps(day, one, orders)
         if not len(others):
             continue
+        _check_after_the_end(day, one, others)
         texts += _before_the_snapshot(day, one, others, orders)
-        texts += _before_the_opening(day, one, others)
-        texts += _after_the_end(day, one, others)
-        texts += _in_gaps(day, one, others)
         texts += _after_flagged_gaps(day, one, others)
         texts += _across_rolls(day, one, others, orders)
-        texts += _at_reopenings(day, one, others, orders)
         texts += _beyond_the_depth(day, one, others, orders)
         texts += _with_other_shares(day, one)
         texts += _with_other_fees(contract, others)
@@ -64,49 +61,35 @@ def _before_the_snapshot(
     return [text]
 
 
-def _before_the_opening(day: RecordedDay, instrument: DayInstrument, fills: Rows) -> list[str]:
-    call_ns = day.internals.timelines[instrument.instrument_id].opening_call_ns
-    count = int((fills["time_ns"] < call_ns).sum())
-    if not count:
+def _check_after_the_end(day: RecordedDay, instrument: DayInstrument, fills: Rows) -> None:
+    """Only the market of a log stays open, because its tape is the unchanged log."""
+    state = day.internals
+    end_ns = state.timelines[instrument.instrument_id].end_ns
+    is_late = fills["time_ns"] > end_ns + state.latency.to_venue_ns + CURRENT_NS_MIN
+    if is_late.any() and not state.tape.forms:
+        raise InvalidArgument(
+            what=f"{_counted(int(is_late.sum()), 'fill')} took place after the end of the log, so "
+            "the backtest has no result",
+            why=f"the log has no prices of {instrument.symbol} after {_time_text(day, end_ns)}",
+            do="send no order once `s.step` has returned False or `day.is_over` is true",
+            read="docs/reference/backtest-orders.md, When the market is closed",
+        )
+
+
+def _canceled_at_gaps(day: RecordedDay, instrument: DayInstrument, orders: Rows) -> list[str]:
+    gaps_ns = np.array(day.internals.timelines[instrument.instrument_id].gaps_ns)
+    if not len(gaps_ns):
+        return []
+    is_own = (orders["instrument_id"] == instrument.instrument_id) & (orders["state"] == CANCELED)
+    ended_ns = orders["ended_ns"][is_own & (orders["ended_ns"] >= gaps_ns[0])]
+    since_ns = ended_ns - gaps_ns[np.searchsorted(gaps_ns, ended_ns, "right") - 1]
+    ended_ns = ended_ns[since_ns < CANCELS_WITHIN_NS]
+    if not len(ended_ns):
         return []
     text = (
-        f"{_counted(count, 'fill')} took place before the first recorded trade of "
-        f"{instrument.symbol} and its auction from {_time_text(day, call_ns)}, when the exchange "
-        "was probably closed; start after the opening with at="
-    )
-    return [text]
-
-
-def _after_the_end(day: RecordedDay, instrument: DayInstrument, fills: Rows) -> list[str]:
-    end_ns = day.internals.timelines[instrument.instrument_id].end_ns
-    count = int(
-        (fills["time_ns"] > end_ns + day.internals.latency.to_venue_ns + AFTER_END_NS).sum()
-    )
-    if not count:
-        return []
-    text = (
-        f"{_counted(count, 'fill')} took place after the recording of {instrument.symbol} had "
-        f"ended at {_time_text(day, end_ns)}, against its last book"
-    )
-    return [text]
-
-
-def _in_gaps(day: RecordedDay, instrument: DayInstrument, fills: Rows) -> list[str]:
-    """Find the fills against the book from before a gap, and those by the update that ends it."""
-    gaps = day.internals.timelines[instrument.instrument_id].gaps
-    if not gaps:
-        return []
-    starts_ns, ends_ns = np.array(gaps).T
-    stale_ns = starts_ns + day.internals.latency.to_venue_ns + AFTER_END_NS
-    places = np.searchsorted(stale_ns, fills["time_ns"]) - 1
-    limits_ns = ends_ns[places] + UPDATE_NS_MAX * fills["is_passive"]
-    places = places[(places >= 0) & (fills["time_ns"] < limits_ns)]
-    if not len(places):
-        return []
-    start, end = (_time_text(day, time_ns) for time_ns in gaps[places[0]])
-    text = (
-        f"{_counted(len(places), 'fill')} had a price from before a gap in the recording of "
-        f"{instrument.symbol}, first in the gap from {start} to {end}"
+        f"a gap in the recording of {instrument.symbol} canceled {_counted(len(ended_ns), 'order')}"
+        f", first at {_time_text(day, int(ended_ns.min()))}; whether the market would have filled "
+        "such an order is unknown"
     )
     return [text]
 
@@ -143,27 +126,6 @@ def _across_rolls(
             )
             return [text]
     return []
-
-
-def _at_reopenings(
-    day: RecordedDay, instrument: DayInstrument, fills: Rows, orders: Rows
-) -> list[str]:
-    """Find the orders that rested through a halt, and were filled beyond the new midpoint."""
-    count = first_ns = 0
-    for resumed_ns in day.internals.timelines[instrument.instrument_id].resumed_ns:
-        settled_ns = resumed_ns + REOPENING_NS
-        soon = fills[(resumed_ns <= fills["time_ns"]) & (fills["time_ns"] <= settled_ns)]
-        rested = soon[np.isin(soon["id"], orders["id"][orders["time_ns"] < resumed_ns])]
-        midpoint = day.internals.midpoints(instrument.instrument_id).at(settled_ns)
-        if stale := int((rested["side"] * (rested["price"] - midpoint) > 0).sum()):
-            count, first_ns = count + stale, first_ns or resumed_ns
-    if not count:
-        return []
-    text = (
-        f"{_counted(count, 'fill')} had a limit price from before a halt of {instrument.symbol}, "
-        f"first at {_time_text(day, first_ns)}; a reopening auction would have given a better price"
-    )
-    return [text]
 
 
 def _beyond_the_depth(

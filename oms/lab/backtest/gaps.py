@@ -1,29 +1,39 @@
-"""Finds the periods in which a feed was interrupted. Pure.
+"""Finds the periods in which a recording is silent: its gaps and its nights. Pure.
 
 A gap is a silence that is far longer than the activity just before it would explain, so the usual
-pauses of a quiet instrument are not gaps. The warnings about fills and the agreement both use it.
+pauses of a quiet instrument are not gaps. A night is a silence of hours between two sessions.
 """
 
-from typing import Final
+from typing import Final, NamedTuple
 
 import numpy as np
 
-from oms.replay.lobster import NS, Kind
+from oms.replay.lobster import DAY_S, NS, Kind
 from oms.replay.packets import Integers
 from oms.replay.recording import Recording
 
 GAP_NS_MIN: Final = 30 * NS
 USUAL_PAUSES_MAX: Final = 100  # A gap is longer than this many of the preceding pauses.
+NIGHT_NS_MIN: Final = 3 * 3_600 * NS  # This applies to a silence that contains midnight.
+# The data's zone may not be the market's, so a silence of this length is a night at any hour.
+LONG_NIGHT_NS_MIN: Final = 7 * 3_600 * NS
 _SLOT_NS: Final = NS // 10  # The messages within one slot count as one update.
 _PAUSES_MIN, _PAUSES_MAX = 10, 100  # The usual pause is the mean of this many.
 _BLOCK: Final = 1 << 20  # The number of times that are examined at once.
 
+Period = tuple[int, int]  # The last time before a silence, and the first time after it.
 
-def gaps_of(recorded: Recording) -> tuple[tuple[int, int], ...]:
-    """The last time before each gap and the first time after it, in nanoseconds since 1970.
 
-    A silence that begins or ends with a halt message is not a gap.
-    """
+class Silences(NamedTuple):
+    """The times count from the recording's midnight. A night can also be among the gaps."""
+
+    gaps: list[Period]
+    nights: list[Period]
+    median_ns: int  # The median pause between two updates.
+
+
+def silences_of(recorded: Recording) -> Silences:
+    """A silence that begins or ends with a halt message is not a gap."""
     messages = recorded.messages
     tables = [messages] if recorded.best is None else [messages, recorded.best]
     blocks = [
@@ -31,12 +41,22 @@ def gaps_of(recorded: Recording) -> tuple[tuple[int, int], ...]:
         for rows in tables
         for start in range(0, len(rows), _BLOCK)
     ]
+    times_ns = np.sort(np.concatenate(blocks))
+    lasts = np.flatnonzero(np.diff(times_ns // _SLOT_NS))
+    starts_ns, ends_ns = times_ns[lasts], times_ns[lasts + 1]
     halts = set(messages["time_ns"][messages["kind"] == int(Kind.HALT)].tolist())
-    return tuple(
-        (recorded.midnight_ns + start_ns, recorded.midnight_ns + end_ns)
-        for start_ns, end_ns in _gaps_in(np.sort(np.concatenate(blocks)))
-        if start_ns not in halts and end_ns not in halts
+    gaps = _gaps_in(starts_ns, ends_ns, int(times_ns[0]))
+    return Silences(
+        gaps=[one for one in gaps if halts.isdisjoint(one)],
+        nights=_nights_in(starts_ns, ends_ns),
+        median_ns=int(np.median(ends_ns - starts_ns)) if len(lasts) else 0,
     )
+
+
+def gaps_of(recorded: Recording) -> list[Period]:
+    """The gaps, in nanoseconds since 1970."""
+    midnight_ns = recorded.midnight_ns
+    return [(midnight_ns + start, midnight_ns + end) for start, end in silences_of(recorded).gaps]
 
 
 def _ends_of_slots(times_ns: Integers) -> Integers:
@@ -44,10 +64,14 @@ def _ends_of_slots(times_ns: Integers) -> Integers:
     return np.concatenate([times_ns[[0, -1]], times_ns[lasts], times_ns[lasts + 1]])
 
 
-def _gaps_in(times_ns: Integers) -> list[tuple[int, int]]:
-    lasts = np.flatnonzero(np.diff(times_ns // _SLOT_NS))
-    starts_ns, ends_ns = times_ns[lasts], times_ns[lasts + 1]
-    pauses_ns, gaps = np.diff(ends_ns, prepend=times_ns[0]), []
+def _nights_in(starts_ns: Integers, ends_ns: Integers) -> list[Period]:
+    has_midnight = starts_ns // (DAY_S * NS) != ends_ns // (DAY_S * NS)
+    is_night = ends_ns - starts_ns >= np.where(has_midnight, NIGHT_NS_MIN, LONG_NIGHT_NS_MIN)
+    return list(zip(starts_ns[is_night].tolist(), ends_ns[is_night].tolist(), strict=True))
+
+
+def _gaps_in(starts_ns: Integers, ends_ns: Integers, first_ns: int) -> list[Period]:
+    pauses_ns, gaps = np.diff(ends_ns, prepend=first_ns), []
     for place in np.flatnonzero(ends_ns - starts_ns >= GAP_NS_MIN).tolist():
         before = pauses_ns[max(place - _PAUSES_MAX, 0) : place]
         if place >= _PAUSES_MIN and pauses_ns[place] > USUAL_PAUSES_MAX * before.mean():

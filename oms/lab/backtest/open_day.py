@@ -99,6 +99,7 @@ def _open_recording(
     terms = terms_of(plan.listed, plan.units, money)
     venue, config = plan.open(_fees(money))
     tape = Tape(prepared.steps, b"", 1, forms=forms_of(len(plan.listed)))
+    tape.last_ns = prepared.last_ns
     moment_ns, warnings = prepared.first_ns, list[str]()
     if at is not None:
         venue.tape = tape

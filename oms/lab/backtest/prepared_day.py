@@ -31,7 +31,6 @@ class VenuePlan(msgspec.Struct, frozen=True):
     units: Units
     time_zone: str
     opens_ns: int
-    has_halts: bool
 
     def open(self, fees: Mapping[str, Decimal]) -> tuple[Venue, VenueConfig]:
         """Create the venue, and log in the senders of the recorded messages."""
@@ -41,7 +40,7 @@ class VenuePlan(msgspec.Struct, frozen=True):
         broker = broker_for(venue.directory)
         assert broker is not None, "the configuration is that of a backtest"
         venue.use_broker(broker)
-        sessions = [SESSION_ID, EXCHANGE_SESSION_ID] if self.has_halts else [SESSION_ID]
+        sessions = SESSION_ID, EXCHANGE_SESSION_ID
         venue.submit([Login(one, venue.next_number(), GATEWAY_ID) for one in sessions])
         return venue, config
 

@@ -29,6 +29,7 @@ class Counts:
     out_of_turn: int = 0  # executions of an order that was not first in its queue
     crossing: int = 0  # new orders that trade on entry
     halts: int = 0
+    before_opening: int = 0  # executions between a silence and the auction that ends it
 
     def notes(self) -> list[str]:
         counts = {
@@ -41,4 +42,6 @@ class Counts:
 
 def counts_of(book: TapeBook) -> Counts:
     skipped = Counter({_REASONS[reason]: count for reason, count in book.skipped.items()})
-    return Counts(skipped, book.hidden, book.out_of_turn, book.crossing, book.halts)
+    return Counts(
+        skipped, book.hidden, book.out_of_turn, book.crossing, book.halts, book.before_opening
+    )

@@ -84,11 +84,10 @@ def warn_about_fills(day: RecordedDay) -> None:
 
 
 def _fill_warnings_in(day: RecordedDay, events: Rows) -> list[str]:
-    """Only halts, rolls and incomplete books need the orders, which take long to collect."""
+    """Only gaps, rolls and incomplete books need the orders, which take long to collect."""
     timelines = day.internals.timelines.values()
     needs_orders = any(
-        one.resumed_ns or one.rolls_ns or one.snapshot_ns or one.edges is not None
-        for one in timelines
+        one.gaps_ns or one.rolls_ns or one.snapshot_ns or one.edges is not None for one in timelines
     )
     texts = fill_warnings(day, fills_in(events), orders_in(events if needs_orders else events[:0]))
     return texts + order_warnings(day.internals, orders_in(events_to_check(day.internals, events)))

@@ -42,7 +42,7 @@ SAMPLES: dict[CommandKind | LaterKind, c.Command] = {
         *SIGN, 0x33, 5, 0x21222324, 0x31323334, 0x41424344, b"AE", b"t" * 64
     ),
     CommandKind.GATEWAY_LOST: c.GatewayLost(0xE1E2E3E4E5E6E7E8),
-    CommandKind.CUT_ORDER: c.CutOrder(0x01020304, 0x21222324, 0x0102030405060708, 0x51525354),
+    CommandKind.CUT_ORDER: c.CutOrder(0x01020304, 0x21222324, 0x0102030405060708, 0x51525354, 1),
     CommandKind.GENESIS: c.Genesis(
         0xD1D2D3D4D5D6D7D8, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17
     ),
