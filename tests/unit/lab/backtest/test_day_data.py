@@ -281,7 +281,7 @@ def saved_log(tmp_path):
 
 
 def test_the_guest_of_a_saved_log_can_sell_short(saved_log):
-    for market in (Market.open(saved_log), Market.day(saved_log, symbol="TEST", at="09:30:10")):
+    for market in (Market.open(saved_log, at="09:30:10"), Market.day(saved_log, at="09:30:10")):
         assert market.book("TEST").asks[0].qty == 90
         assert market.client().enter("TEST", "SELL", 50, "100").wait(timeout=1).name == "FILLED"
 

@@ -23,7 +23,9 @@ def in_bursts(s):
 def test_the_log_is_that_of_a_run_that_wrote_it_at_once(tmp_path, strategy, seed, latency_ms):
     print("seed", seed)
     from_file = Market.day(lobster_file(tmp_path, random_flow(seed)), latency_ms=latency_ms)
-    from_file.backtest(at_random).day.save(tmp_path / "day.log")
+    played = from_file.backtest(at_random).day
+    played.sleep(100)  # The log then ends with the close.
+    played.save(tmp_path / "day.log")
     for day in from_file, Market.day(tmp_path / "day.log", latency_ms=latency_ms):
         expected, run = play_backtest(day, strategy, {}, log=True).day, day.backtest(strategy)
         day.sleep(1)
@@ -36,6 +38,7 @@ def test_the_log_is_that_of_a_run_that_wrote_it_at_once(tmp_path, strategy, seed
 def test_the_strategy_is_called_once_and_the_report_stays_as_it_was():
     calls = []
     run = Market.day().backtest(lambda s: calls.append((s.step(1), s.buy(None, 10))))
+    run.day.admin("phase", "AAPL", "CONTINUOUS")
     run.day.client().enter("AAPL", "BUY", 5, None).wait()
     assert (len(calls), run.report.position, run.day.report().position) == (1, 10, 15)
 

@@ -58,13 +58,9 @@ def buy_after(s, seconds, symbol="TEST"):
     s[symbol].buy(None, 1)
 
 
-def test_a_fill_after_the_end_of_the_recording_has_a_warning(tmp_path):
-    day = small_day(tmp_path, latency_ms=2_000)
-    run = day.backtest(buy_after, seconds=100.5)
+def test_an_order_that_is_on_its_way_at_the_end_of_the_recording_is_filled(tmp_path):
+    run = small_day(tmp_path, latency_ms=2_000).backtest(buy_after, seconds=100.5)
     assert (run.summary.fills, run.warnings) == (1, ())
-    text = "1 fill took place after the recording of TEST had ended at 09:31:40"
-    with pytest.warns(BacktestWarning, match=text):
-        day.backtest(buy_after, seconds=102)
 
 
 def test_each_instrument_has_its_own_end(tmp_path):
@@ -74,10 +70,8 @@ def test_each_instrument_has_its_own_end(tmp_path):
     early = day.backtest(buy_after, seconds=2, symbol="SHORT").summary
     assert early.markout_1s_bps < 0
     assert math.isnan(early.markout_10s_bps)
-    with pytest.warns(BacktestWarning, match="recording of SHORT had ended at 09:30:05"):
-        late = day.backtest(buy_after, seconds=15, symbol="SHORT")
-    assert late.fills["mid"].tolist() == [100.05]
-    assert math.isnan(late.summary.markout_1s_bps)
+    with pytest.warns(BacktestWarning, match="rejected, the first with MARKET_CLOSED"):
+        assert day.backtest(buy_after, seconds=15, symbol="SHORT").summary.fills == 0
 
 
 def halted_day(folder, bid):
@@ -90,16 +84,14 @@ def halted_day(folder, bid):
 
 
 @pytest.mark.parametrize(
-    ("side", "price", "bid"), [("BUY", BID, 950_000), ("SELL", ASK, 1_100_000)]
+    ("side", "price", "bid", "filled"),
+    [("BUY", BID, 950_000, 95.01), ("SELL", ASK, 1_100_000, 110)],
 )
-def test_a_fill_at_a_limit_from_before_a_halt_has_a_warning(tmp_path, side, price, bid):
-    text = "1 fill had a limit price from before a halt of TEST, first at 09:30:06"
+def test_an_order_from_before_a_halt_gets_the_reopening_price(tmp_path, side, price, bid, filled):
     day = halted_day(tmp_path, bid)
-    with pytest.warns(BacktestWarning, match=text):
-        run = day.backtest(lambda s: s.keep(0, side, price, 50), log=False)
-    assert run.fills["price"].tolist() == [price / 100]
-    with pytest.warns(BacktestWarning, match=text):
-        day.play(lambda client: client.enter("TEST", side, 50, f"{price / 100:.2f}"))
+    run = day.backtest(lambda s: s.keep(0, side, price, 50), log=False)
+    played = day.play(lambda client: client.enter("TEST", side, 50, f"{price / 100:.2f}")).run
+    assert run.fills["price"].tolist() == played.fills["price"].tolist() == [filled]
 
 
 def test_an_order_that_is_sent_after_a_halt_has_no_warning(tmp_path):

@@ -308,7 +308,7 @@ def test_a_halt_is_replayed(tmp_path):
 def test_a_halt_of_an_itch_file_is_replayed(tmp_path):
     halt = recordings._itch("H", 1, 34_202 * 10**9, b"TEST    H T1  ")
     day = Market.day(recordings.written(tmp_path, "day", recordings.itch_day({"TEST": 1}) + halt))
-    day.sleep(10)
+    day.run(10, until=lambda: day.is_over)
     client = day.client()
     client.enter("TEST", "SELL", 1, "1.00")
     client.sleep(1)

@@ -1,8 +1,6 @@
 """A Databento file has no trading phases, so calls are inferred from its crossed books."""
 
-import pytest
-
-from oms.lab import BacktestWarning, Market
+from oms.lab import Market
 from tests.unit.lab.level_days import START_S, buy
 
 
@@ -24,9 +22,9 @@ def test_a_book_that_is_crossed_within_one_event_is_not_in_a_call():
     assert "halts and calls" not in str(run.report)
 
 
-def test_a_fill_before_the_opening_call_has_a_warning():
+def test_no_order_is_filled_before_the_opening_call():
     day = crossed_day(until=6)
     assert "halts and calls" in str(day.agreements[0])
-    with pytest.warns(BacktestWarning, match="auction from 10:00:05.*probably closed"):
-        day.backtest(buy)
+    fills = day.backtest(buy).fills
+    assert (list(fills["price"]), fills["time"][0].second) == ([101.0], 6)
     assert day.backtest(buy, after=7).warnings == ()

@@ -3,7 +3,7 @@
 import pytest
 
 from oms.errors import InvalidArgument
-from oms.lab import BacktestWarning, Market, ReplayWarning
+from oms.lab import Market, ReplayWarning
 from tests.unit.lab.level_days import BOOK, END, buy, level_day, table
 
 pytestmark = pytest.mark.filterwarnings(
@@ -26,7 +26,7 @@ def lobster(path, lines, **terms):
 def test_a_first_snapshot_keeps_the_updates_before_it():
     def run(snapshot, **terms):
         rows = table([*BOOK, END, *snapshot]) | {"is_snapshot": [0, 0, 0] + [1] * len(snapshot)}
-        return Market.day(rows, trades=table([]), **terms).backtest(buy)
+        return Market.day(rows, trades=table([]), **terms).backtest(buy, after=0.5)
 
     snapshot = [(10, "bid", 101.0, 50), (10, "ask", 101.1, 50)]
     short, long = run([], **SHARES), run(snapshot, **SHARES)
@@ -81,7 +81,7 @@ def test_a_finer_price_changes_no_fee_and_no_order_of_a_client(price):
     before, client = day.account().cash, day.client()
     client.sleep(2)
     assert day.best == (1_000, 1_001)
-    client.enter("AAPL", "BUY", 10, None).wait()
+    client.enter("AAPL", "BUY", "0.01", None).wait()
     assert before - day.account().cash == 10_010 + 4
 
 
@@ -109,13 +109,11 @@ def test_another_instrument_never_silently_changes_the_quantity_of_a_client():
         return Market.day(books, trades=table([]), at="10:00:01", **terms)
 
     def enter(client):
-        client.enter("A", "BUY", 1_000, None)
+        client.enter("A", "BUY", "10", "100.10")
 
-    assert fills(day(**SHARES).play(enter).run) == [(100.1, 500)]
-    mixed, text = day(tick="0.1", lot={"A": 1, "B": "0.001"}), r"quantity 1 means 0\.001"
-    for log_in in lambda: mixed.play(enter), lambda: mixed.run_async(mixed.async_client()):
-        with pytest.raises(InvalidArgument, match=text):
-            log_in()
+    mixed = day(tick="0.1", lot={"A": 1, "B": "0.001"})
+    for one in day(**SHARES), day(), mixed:
+        assert fills(one.fork().play(enter).run) == [(100.1, 10)]
+    with pytest.raises(ValueError, match=r"smallest quantity of A, which is 0\.001"):
+        mixed.client().enter("A", "BUY", 10, None)
     assert fills(mixed.backtest(buy)) == [(100.1, 10)]
-    with pytest.warns(BacktestWarning, match=text):
-        assert fills(day().play(enter).run) == [(100.1, 1)]

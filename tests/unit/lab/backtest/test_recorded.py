@@ -3,6 +3,7 @@
 import random
 import sys
 
+import numpy as np
 import pytest
 
 from oms.bounds import EVENT_BYTES
@@ -11,7 +12,7 @@ from oms.config import SettingsError
 from oms.lab import BacktestWarning, Market
 from oms.lab.backtest import recorded
 from oms.lab.backtest.convert_day import MADE_UP
-from oms.lab.steps import SESSION_ID, STEP
+from oms.lab.steps import PHASE, SESSION_ID, STEP
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_event
 from oms.replay import synthetic
@@ -88,7 +89,8 @@ def test_nobody_has_more_left_than_in_the_recording(tmp_path, monkeypatch, form)
     while not market.is_over:
         before = market._tape.at
         market._venue._do_next(1 << 61, 4)
-        for _ in range((market._tape.at - before) // STEP.itemsize):
+        played = np.frombuffer(market._tape.entries[before : market._tape.at], STEP)
+        for _ in played[played["flags"] & PHASE == 0]:
             message = next(messages)
             order = int(message["order_id"])
             if message["kind"] == Kind.NEW:

@@ -141,7 +141,7 @@ def test_rejected_orders_are_counted_and_the_first_is_shown(tmp_path):
         (lambda s: s.buy(BID, 0), ValueError, "qty must be 1 to 2,147,483,647, not 0"),
         (lambda s: s.keep(0, "BUY", BID, -1), ValueError, "qty must be 1 to"),
         (lambda s: s.buy(BID, 1 << 31), ValueError, "qty must be 1 to"),
-        (lambda s: s.buy(BID, 1, "GTC"), ValueError, "tif must be one of 'DAY', 'IOC', 'FOK'"),
+        (lambda s: s.buy(BID, 1, "GTD"), ValueError, "tif must be one of 'DAY', 'GTC', 'IOC'"),
         (lambda s: s.keep(0, "buy", BID, 1), ValueError, "side must be one of 'BUY', 'SELL'"),
         (lambda s: s.keep(0, 1, BID, 1), ValueError, "side must be one of 'BUY', 'SELL', not 1"),
         (lambda s: s.cancel(7), ValueError, "there is no order 7"),
