@@ -118,4 +118,6 @@ def _print(status: PathStatus, *, as_json: bool) -> None:
         line += f"; {status.detail}"
     if status.late_candles:
         line += f"; candles that ended late: {status.late_candles}"
+    if status.repaired_candles:
+        line += f"; repaired candles: {status.repaired_candles}"
     typer.echo(line)

@@ -347,7 +347,7 @@ def _print_raise(venue: LocalVenue, started: Sequence[str]) -> None:
 
 def _read_past_paths(options: Sequence[str]) -> "dict[str, list[Step]]":
     from oms.testvenue.price_paths.interface import read_from_disk
-    from oms.testvenue.price_paths.steps import parse_path
+    from oms.testvenue.price_paths.steps import parse_path, repaired_count
 
     paths = {}
     for option in options:
@@ -356,6 +356,8 @@ def _read_past_paths(options: Sequence[str]) -> "dict[str, list[Step]]":
             problem = f"{symbol} has two paths" if colon else f"{option!r} is not SYMBOL:PATH"
             raise typer.BadParameter(problem, param_hint="--past-path")
         paths[symbol] = parse_path(text, read_from_disk)
+        if count := repaired_count(paths[symbol]):
+            typer.echo(f"repaired candles in the path of {symbol}: {count}", err=True)
     return paths
 
 

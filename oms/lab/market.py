@@ -112,7 +112,7 @@ class Market(FaultInjection):
             self._use_venue(venue)
             if robots:
                 crowd = make_a_market(venue, self.config, self.client, rate=robots, seed=seed)
-                self._paths = PricePaths(LabPaths(venue, crowd))
+                self._paths = PricePaths(LabPaths(venue, crowd, self._host.session()))
 
     def _use_venue(self, venue: Venue) -> None:
         self._venue = venue

@@ -8,12 +8,14 @@ from collections.abc import Callable
 from functools import partial
 from typing import Final, NoReturn
 
+from oms.admin.session import AdminSession
 from oms.client.blocking import Client
 from oms.lab.venue import Venue
 from oms.testvenue.price_paths.messages import SavedState, Start
 from oms.testvenue.price_paths.results import PathCause, PathStatus, rejected, unknown_path
 from oms.testvenue.robots.crowd import Crowd
 from oms.testvenue.robots.director import Director
+from oms.testvenue.robots.gap_auction import open_auction
 
 OBSERVE_EVERY_NS: Final = 250_000_000
 _NS: Final = 1_000_000_000
@@ -22,7 +24,8 @@ _NS: Final = 1_000_000_000
 class LabPaths:
     """The `oms.testvenue.price_paths.interface.Host` of a market that has simulated traders."""
 
-    def __init__(self, venue: Venue, crowd: Crowd) -> None:
+    def __init__(self, venue: Venue, crowd: Crowd, administrator: AdminSession) -> None:
+        self._administrator = administrator
         self._venue = venue
         self._crowd = crowd
         self._director = Director(crowd, SavedState())
@@ -76,6 +79,10 @@ class LabPaths:
                 robot.record(event)
         self._director.observe(self._venue.directory.views, self._director.running_ids())
         self._director.turn(self._venue.now_ns)
+        for follower in self._director.awaiting_auctions():
+            open_auction(self._administrator, self._venue.directory.views, follower.symbol)
+            follower.note_auction()
+            self._administrator.login()  # This entry ends the auction, and updates the directory.
         self._schedule_turn()
 
 

@@ -89,6 +89,15 @@ def test_a_stop_loss_fills_beyond_a_gap_and_pays_its_fee(coins):
     assert coins.administrator.account(BOT).cash == (10_000 + 1_000 - 1) * 10_000
 
 
+def test_a_bracket_in_a_gap_buys_at_the_opening_price_and_sells_beside_it(coins):
+    with Client.connect(coins.gateway_addresses, BOT, password_of(coins, BOT), from_seq=0) as bot:
+        link = bot.bracket("SOLUSDT", "BUY", "1", "140", take_profit="160", stop_loss="135")
+        link.outcome(timeout=30)
+        assert coins.paths.start("SOLUSDT", "gap to 100, hold for 1s").wait().price == 100
+        assert link.legs[1].wait(timeout=30).name == "FILLED"
+        assert (link.entry.avg_price, link.legs[1].avg_price) == (100_00, 99_99)
+
+
 def test_a_path_survives_a_failover_and_the_restart_of_the_gateway(coins):
     run = coins.paths.start("BTCUSDT", "to 50000 in 1s, hold for 1s, gap to 45000")
     coins.kill(coins.leader())

@@ -1,7 +1,25 @@
-"""Random candle files for the tests of price paths, and the candles that trades make."""
+"""A market and random candles for the tests of price paths, and the candles that trades make."""
 
 import random
 from itertools import groupby
+
+from oms.lab import Market
+
+
+def new_market(*, latency_ms=0, more=None, **instrument):
+    """Return a market whose last price in OAK is exactly 100.00."""
+    oak = {"symbol": "OAK", "reference_price": "100", "price_collar_bps": 2_000} | instrument
+    account = {"firm": "GST", "participant": "P", "cash": "100000000", "all_shares": 1_000_000}
+    config = {
+        "participants": ["P"],
+        "instruments": [oak],
+        "accounts": [account],
+        "users": [{"name": "GUEST", "participant": "P", "password": "X", "accounts": ["GST"]}],
+    }
+    market = Market(config | (more or {}), robots=40, latency_ms=latency_ms)
+    market.paths.start("OAK", "gap to 100").wait()
+    market.administrator.set_last_price("OAK", "100")
+    return market
 
 
 def random_candles(seed, count, *, first_cents=10_000):

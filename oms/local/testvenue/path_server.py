@@ -17,6 +17,7 @@ from oms.admin.session import AdminSession
 from oms.errors import InvalidArgument, QuorateError
 from oms.local.venue import LocalVenue
 from oms.messages import link
+from oms.messages.directory_parts import SETTINGS
 from oms.messages.views import AccountView, Directory
 from oms.runtime.system import is_disk_full
 from oms.testvenue import control_socket
@@ -26,6 +27,11 @@ from oms.testvenue.price_paths.messages import Cancel, Reply, Report, Request, S
 from oms.testvenue.price_paths.results import PathCause, PathRejected
 from oms.testvenue.robots.crowd import Crowd
 from oms.testvenue.robots.director import Director
+from oms.testvenue.robots.follower import Follower
+from oms.testvenue.robots.gap_auction import open_auction
+from oms.timetable.keeper import LookAgain, read_venue_day
+from oms.timetable.missing_commands import missing
+from oms.timetable.timetable_file import followed
 
 OBSERVE_EVERY_S: Final = 0.25
 READ_WITHIN_S: Final = 10.0
@@ -33,6 +39,7 @@ LOGIN_WITHIN_S: Final = 10.0
 QUIET_WITHIN_S: Final = 10.0
 _POLL_S: Final = 0.005
 _NS: Final = 1_000_000_000
+_SCHEDULE_MARGIN_NS: Final = _NS
 _T = TypeVar("_T", bound=msgspec.Struct)
 
 
@@ -46,6 +53,8 @@ class PathServer:
         self._session = AdminSession(venue.requests(), timeout_s=READ_WITHIN_S)
         self._reader = ThreadPoolExecutor(max_workers=1, thread_name_prefix="directory")
         self._has_work = asyncio.Event()
+        self._needs_auction = asyncio.Event()
+        self._schedule = venue.timetable
         self._is_saved = True
 
     async def serve(self) -> None:
@@ -57,7 +66,7 @@ class PathServer:
             socket, self._serve_connection, messages.LINE_BYTES_MAX
         ):
             try:
-                await asyncio.gather(self._give_turns(), self._observe())
+                await asyncio.gather(self._give_turns(), self._observe(), self._open_auctions())
             finally:
                 self._reader.shutdown(wait=False, cancel_futures=True)
                 if self._director.due_ns is not None:
@@ -68,6 +77,8 @@ class PathServer:
             self._has_work.clear()
             if self._director.turn(time.time_ns()):
                 self._save()
+            if self._director.awaiting_auctions():
+                self._needs_auction.set()
             due_ns = self._director.due_ns
             delay_s = None if due_ns is None else max(due_ns - time.time_ns(), 0) / _NS
             with contextlib.suppress(TimeoutError):
@@ -85,6 +96,36 @@ class PathServer:
                     directory = await self._read(request, Directory)
                     self._director.observe(directory, running)
                     self._has_work.set()
+
+    async def _open_auctions(self) -> None:
+        """A failed attempt is repeated until the path ends, which has its own time limit."""
+        loop = asyncio.get_running_loop()
+        while True:
+            await self._needs_auction.wait()
+            self._needs_auction.clear()
+            for follower in self._director.awaiting_auctions():
+                with contextlib.suppress(QuorateError, LookAgain):
+                    await loop.run_in_executor(self._reader, self._open_auction, follower)
+                if follower.awaits_auction:
+                    await asyncio.sleep(OBSERVE_EVERY_S)
+
+    def _open_auction(self, follower: Follower) -> None:
+        """Any later login of an administrator or the schedule voids a command that it outdates."""
+        session = self._session
+        session.login()
+        directory = session.read(link.GetDirectory(linearizable=True), Directory)
+        if follower.awaits_auction and not self._is_change_due(directory):
+            open_auction(session, directory, follower.symbol)
+            follower.note_auction()
+            session.directory(SETTINGS, linearizable=True)  # Later reads find the auction ended.
+
+    def _is_change_due(self, directory: Directory) -> bool:
+        """The schedule would omit a change that it has yet to make, after any other phase."""
+        timetable = followed(self._schedule, self._folder.venue.time_zone)
+        if timetable is None:
+            return False
+        day = read_venue_day(self._session, directory)
+        return bool(missing(timetable, self._session.log_time_ns() + _SCHEDULE_MARGIN_NS, day))
 
     async def _read(self, request: link.Request, answer: type[_T]) -> _T:
         loop = asyncio.get_running_loop()

@@ -35,6 +35,7 @@ class PricePath(msgspec.Struct, frozen=True, kw_only=True):
     price: str
     end_price: str
     late_candles: int
+    repaired_candles: int
     cause: str | None
     detail: str | None
 
@@ -60,6 +61,7 @@ def describe(status: PathStatus) -> PricePath:
         price=str(status.price),
         end_price=str(status.end_price),
         late_candles=status.late_candles,
+        repaired_candles=status.repaired_candles,
         cause=status.cause,
         detail=status.detail or None,
     )

@@ -15,6 +15,7 @@ from oms.testvenue.price_paths.results import PathCause, rejected
 from oms.testvenue.price_paths.steps import Candles, Dry, Gap, Hold, Move, Step, Target
 
 QUOTE_LEVELS: Final = 3  # The traders quote this many ticks on each side of the price.
+ANY_RANGE: Final = (0, PRICE_MAX)
 TRADE_EVERY_NS_MIN: Final = 100_000_000
 _FINE_STRIDE_BPS: Final = 10  # A move trades this often, if it has the time.
 _STRIDE_BPS_MAX: Final = 100  # A move trades this often, even if that makes it late.
@@ -31,6 +32,7 @@ class Segment(NamedTuple):
     end_ns: int
     is_jump: bool = False
     deadline_ns: int = 0  # For the close of a candle, this is the end of the candle's period.
+    candle_range: tuple[int, int] = ANY_RANGE  # The open of a candle has its low and its high.
 
 
 class PlannedStep(NamedTuple):
@@ -145,7 +147,9 @@ def _candle_segments(step: Candles, rules: PriceRules, price: int) -> list[Segme
             )
         )
         closing = closing._replace(deadline_ns=step.period_ns * (index + 1))
-        segments += (opening._replace(is_jump=True), first, second, closing)
+        low, high = sorted((first.price, second.price))
+        opening = opening._replace(is_jump=True, candle_range=(low, high))
+        segments += (opening, first, second, closing)
     return segments
 
 

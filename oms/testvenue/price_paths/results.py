@@ -103,6 +103,8 @@ class PathStatus(msgspec.Struct, frozen=True, kw_only=True):
         end_price: The price at which the path is planned to end.
         late_candles: The number of candles whose last trade came after the end of the candle's
             period, for example during a failover. The venue's candles then differ from the file.
+        repaired_candles: The number of imperfect rows in the candle files that were repaired or
+            left out.
         cause: The `PathCause` of a canceled or failed path, or None.
         detail: A description of that cause, or "".
     """
@@ -119,6 +121,7 @@ class PathStatus(msgspec.Struct, frozen=True, kw_only=True):
     price: Decimal
     end_price: Decimal
     late_candles: int = 0
+    repaired_candles: int = 0
     cause: PathCause | None = None
     detail: str = ""
 

@@ -6,14 +6,15 @@ caller's function, so that a REST request cannot name a file of the venue's host
 """
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from decimal import Decimal
 from typing import Final, Literal
 
 import msgspec
 
 from oms.messages.decimals import in_own_context
-from oms.testvenue.price_paths.candles import Candle, read_candles
+from oms.testvenue.price_paths.candles import read_candles
+from oms.testvenue.price_paths.repairs import Candle
 from oms.testvenue.price_paths.results import invalid
 
 STEPS_MAX: Final = 1_000
@@ -34,7 +35,8 @@ _HOLD: Final = re.compile(rf"hold\s+(?:for\s+)?{_DURATION}", re.IGNORECASE)
 _DRY: Final = re.compile(rf"dry\s+(?:(?P<side>bids|asks)\s+)?(?:for\s+)?{_DURATION}", re.IGNORECASE)
 _CANDLES: Final = re.compile(
     r'candles\s+(?:"(?P<quoted>[^"]+)"|(?P<file>[^\s"]+))'
-    rf"(?:\s+at\s+(?P<speed>{_NUMBER})\s*x|\s+every\s+{_DURATION})?(?P<scaled>\s+scaled)?",
+    rf"(?:\s+at\s+(?P<speed>{_NUMBER})\s*x|\s+every\s+{_DURATION})?(?P<scaled>\s+scaled)?"
+    r"(?P<gaps>\s+with\s+gaps)?",
     re.IGNORECASE,
 )
 _STEP_TEXT: Final = re.compile(r'(?:"[^"]*"?|[^,;\n"])+')
@@ -82,6 +84,7 @@ class Candles(msgspec.Struct, frozen=True, tag="candles"):
     candles: list[Candle]
     period_ns: int
     is_scaled: bool  # All prices are multiplied, so that the first one is the current price.
+    repaired_count: int = 0
 
 
 Step = Move | Gap | Hold | Dry | Candles
@@ -98,6 +101,10 @@ def parse_path(text: str, read_file: ReadFile) -> list[Step]:
         _parse_step(part, f"step {number} ({part!r})", read_file)
         for number, part in enumerate(parts, 1)
     ]
+
+
+def repaired_count(steps: Iterable[Step]) -> int:
+    return sum(step.repaired_count for step in steps if isinstance(step, Candles))
 
 
 def _parse_step(text: str, place: str, read_file: ReadFile) -> Step:
@@ -141,7 +148,9 @@ def _duration_ns(match: re.Match[str], place: str) -> int:
 @in_own_context
 def _candles(match: re.Match[str], place: str, read_file: ReadFile) -> Candles:
     name = match["quoted"] or match["file"]
-    candles, interval_ns = read_candles(read_file(name), name)
+    candles, interval_ns, repaired = read_candles(
+        read_file(name), name, has_real_gaps=match["gaps"] is not None
+    )
     speed = Decimal(match["speed"] or 1)
     if match["duration"]:
         period_ns = _duration_ns(match, place)
@@ -153,4 +162,6 @@ def _candles(match: re.Match[str], place: str, read_file: ReadFile) -> Candles:
     if not CANDLE_NS_MIN <= period_ns <= DURATION_NS_MAX:
         why = f"each candle of {place} must take between 100 ms and 1,000 hours"
         raise invalid(why, "change the speed")
-    return Candles(candles, period_ns, is_scaled=match["scaled"] is not None)
+    return Candles(
+        candles, period_ns, is_scaled=match["scaled"] is not None, repaired_count=repaired
+    )

@@ -21,6 +21,7 @@ from oms.testvenue.price_paths.results import (
     rejected,
     unknown_path,
 )
+from oms.testvenue.price_paths.steps import repaired_count
 from oms.testvenue.robots.crowd import Crowd
 from oms.testvenue.robots.follower import Follower
 from oms.testvenue.robots.path_orders import PathOrders, largest_order_qty
@@ -79,6 +80,7 @@ class Director:
             start_price=rules.to_decimal(rules.current_price),
             price=rules.to_decimal(rules.current_price),
             end_price=rules.to_decimal(prices[-1]),
+            repaired_candles=repaired_count(steps),
         )
         self._crowd.instruments[symbol].is_scripted = True
         self._moved[symbol] = None
@@ -117,6 +119,10 @@ class Director:
         while len(self._ended) > ENDED_MAX:
             del self._ended[next(iter(self._ended))]
         return len(self._running) < running_count
+
+    def awaiting_auctions(self) -> list[Follower]:
+        """Return the paths for which the caller must call `open_auction` in `gap_auction.py`."""
+        return [follower for follower in self._running.values() if follower.awaits_auction]
 
     def running_ids(self) -> list[int]:
         return list(self._running)

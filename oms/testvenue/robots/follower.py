@@ -84,6 +84,13 @@ class Follower:
         state = "canceled" if cause in {PathCause.CANCELED, PathCause.RESET} else "failed"
         return msgspec.structs.replace(status, state=state, cause=cause, detail=self._obstacle.why)
 
+    @property
+    def awaits_auction(self) -> bool:
+        return self._orders.awaits_auction and self._obstacle is None
+
+    def note_auction(self) -> None:
+        self._orders.awaits_auction = False
+
     def stop(self, obstacle: PathRejected) -> None:
         """End the path at its next turn, unless it has already reached its end."""
         if self._obstacle is None and not self._is_handing_back:
@@ -151,7 +158,8 @@ class Follower:
             for segment in segments:
                 if segment.is_jump:
                     yield from self._sleep_until(begin_ns + segment.end_ns)
-                    yield from self._trade_at(segment.price)
+                    self._orders.candle_range = segment.candle_range
+                    yield from self._trade_at(segment.price, is_jump=True)
                 else:
                     yield from self._move(
                         segment, begin_ns, has_heartbeat=not isinstance(step, Candles)
@@ -159,6 +167,7 @@ class Follower:
                 if segment.deadline_ns and self._now_ns >= begin_ns + segment.deadline_ns:
                     self._late_candles += 1
             yield from self._sleep_until(begin_ns + plan.duration_ns(step))
+            self._orders.candle_range = plan.ANY_RANGE
         yield from self._orders.settle()
 
     def _take_over(self) -> Waits:
@@ -209,10 +218,11 @@ class Follower:
             if due_ns >= end_ns:
                 return
 
-    def _trade_at(self, price: int) -> Waits:
+    def _trade_at(self, price: int, *, is_jump: bool = False) -> Waits:
         while self._orders.is_repriced:  # The next directory shows the cause, and ends the path.
             yield RESPONSE
-        yield from self._orders.trade_at(price, is_rising=price > self._price)
+        trade = self._orders.jump_to if is_jump and price != self._price else self._orders.trade_at
+        yield from trade(price, is_rising=price > self._price)
         self._price, self._waits_since_ns = price, self._now_ns
 
     def _sleep_until(self, due_ns: int) -> Waits:

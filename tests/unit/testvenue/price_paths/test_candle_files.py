@@ -10,7 +10,9 @@ import pytest
 
 from oms.errors import InvalidArgument
 from oms.testvenue.price_paths import candles
-from oms.testvenue.price_paths.candles import Candle, read_candles
+from oms.testvenue.price_paths.candles import read_candles
+from oms.testvenue.price_paths.repairs import Candle
+from oms.testvenue.price_paths.steps import parse_path
 
 MINUTE, DAY = 60 * 10**9, 86_400 * 10**9
 FIRST, SECOND = "1200.5,1300,1100,1250", "1250,1260,1000.25,1010"
@@ -40,8 +42,10 @@ FILES = {
         MINUTE,
     ),
     "Yahoo": (
-        two_rows("Date,Open,High,Low,Close,Adj Close", "2024-01-02", "2024-01-03", ",7")
-        + "2024-01-04,null,null,null,null,null\n",
+        (
+            f"Date,Open,High,Low,Close,Adj Close\n2024-01-02,{FIRST},125\n2024-01-03,{SECOND},101\n"
+            "2024-01-04,null,null,null,null,null\n"
+        ),
         DAY,
     ),
     "yfinance": (
@@ -49,6 +53,29 @@ FILES = {
             "Price,Close,High,Low,Open\nTicker,A,A,A,A\nDate,,,,\n"
             "2024-01-02,1250,1300,1100,1200.5\n2024-01-03,1010,1260,1000.25,1250\n"
         ),
+        DAY,
+    ),
+    "yfinance with a row of tickers": (
+        two_rows(
+            "Date,Open,High,Low,Close\n,7203.T,7203.T,7203.T,7203.T", "2024-01-02", "2024-01-03"
+        ),
+        DAY,
+    ),
+    "yfinance by ticker": (
+        two_rows("Ticker,A,A,A,A\nPrice,Open,High,Low,Close\nDate,,,,", "2024-01-02", "2024-01-03"),
+        DAY,
+    ),
+    "Alpaca": (
+        two_rows(
+            "symbol,timestamp,open,high,low,close,volume,trade_count,vwap",
+            "A,2024-01-02 05:00:00+00:00",
+            "A,2024-01-03 05:00:00+00:00",
+            ",5.0,2.0,1200.1",
+        ),
+        DAY,
+    ),
+    "Stooq in Polish": (
+        two_rows("Data,Otwarcie,Najwyzszy,Najnizszy,Zamkniecie", "2024-01-02", "2024-01-03"),
         DAY,
     ),
     "Nasdaq, newest first": (
@@ -81,7 +108,7 @@ FILES = {
 @pytest.mark.parametrize("name", FILES)
 def test_an_export_has_the_right_candles_and_interval(name, encoding):
     text, interval_ns = FILES[name]
-    assert read_candles(text.encode(encoding), "f.csv") == (EXPECTED, interval_ns)
+    assert read_candles(text.encode(encoding), "f.csv") == (EXPECTED, interval_ns, 0)
 
 
 @pytest.mark.parametrize(
@@ -118,9 +145,11 @@ def test_a_weekend_does_not_change_the_interval():
         (two_rows(HEADER, 1704067200, 1704067200), "lines 2 and 3 have the same time"),
         (two_rows("", "1.70407E+12", "1.70407E+12"), "rounded by a spreadsheet"),
         (two_rows(HEADER, "2024-01-02", "2024-02-30"), "line 3: '2024-02-30' is not a time"),
-        (f"{HEADER}\n1704067200,5,4,3,4", "line 2: open 5, high 4, low 3 and close 4 are not"),
-        (f"{HEADER}\n1704067200,1,1,0,1", "not a candle"),
-        (f"{HEADER}\n1704067200,1,1,,1", "line 2: '' is not a price"),
+        (f"{HEADER}\n1704067200,4,3,5,4", "line 2: open 4, high 3, low 5 and close 4 are not"),
+        (f"{HEADER}\n1704067200,400,5,3,4", "not a candle"),
+        ("".join(f"2024-01-1{day},3,6,4,5\n" for day in range(5)), "line 1: open 3, high 6, low 4"),
+        (f"{HEADER}\n1704067200,1,1,1,", "no row has a closing price"),
+        (f"{HEADER}\n,1,1,1,1", "line 2: '' is not a time"),
         (f"{HEADER}\n1704067200,1,1,-1,1", "'-1' is not a price"),
         (f"{HEADER}\n1704067200,1,1,1", "line 2 has 4 columns instead of 5"),
         (f"{HEADER}\n1704067200,1,5,2,5,1,5,2,5", "line 2 has 9 columns instead of 5"),
@@ -132,6 +161,76 @@ def test_a_doubtful_file_is_rejected_with_its_cause(text, why):
     with pytest.raises(InvalidArgument, match=r"cannot read the candles in f\.csv") as error:
         read_candles(text.encode(), "f.csv")
     assert why in error.value.why
+
+
+@pytest.mark.parametrize(
+    ("row", "repaired", "count"),
+    [
+        (
+            "20,20.312512054443356,20,20.31251205444336",
+            "20,20.31251205444336,20,20.31251205444336",
+            0,
+        ),
+        ("20.1,20.3,20,20.31", "20.1,20.31,20,20.31", 1),
+        ("19.9,20.3,20,20.2", "19.9,20.3,19.9,20.2", 1),
+        ("0.000000,20.3,19,20.2", "20,20.3,19,20.2", 1),
+        (",21.3,21,21.2", "21,21.3,21,21.2", 1),
+        ("20.1,0,null,20.2", "20.1,20.2,20.1,20.2", 1),
+        ("0,0,0,20.2", "20.2,20.2,20.2,20.2", 1),
+        ("20.1,20.3,20,", "20,20,20,20", 1),
+    ],
+)
+def test_an_imperfect_row_is_repaired_and_counted(row, repaired, count):
+    file = read_candles(f"{HEADER}\n2024-01-03,{row}\n2024-01-02,20,20,20,20".encode(), "f")
+    assert file.candles[-1] == Candle(*map(Decimal, repaired.split(",")))
+    assert file.repaired_count == count
+
+
+def two_days(columns, first, second):
+    """A day is its only price, followed by the cells of the further columns."""
+    days = {"2024-05-02": second, "2024-05-01": first}
+    rows = [f"{date},{f'{day.partition(",")[0]},' * 3}{day}" for date, day in days.items()]
+    return "\n".join([HEADER + columns, *rows]).encode()
+
+
+@pytest.mark.parametrize(
+    ("columns", "first", "second", "ratio"),
+    [
+        (",Split Ratio,Adj. Close", "100,1.0,50", "51,2.0,51", "2:1"),
+        (",Split Ratio", "100,1.0", "99,1.1", "11:10"),
+        (",Adj Close", "1.16,23.2", "18.08,18.08", "1:20"),
+        (",Adj Close", "100,80", "81,81", "5:4"),
+        (",Adj Close,Stock Splits", "100,100,0", "20,20,5.0", "5:1"),
+        ("", "499.23", "127.58", "4:1"),
+        ("", "100", "67", "3:2"),
+        ("", "4.52", "44.89", "1:10"),
+    ],
+)
+def test_an_unadjusted_split_is_named_with_its_date(columns, first, second, ratio):
+    with pytest.raises(InvalidArgument, match=f"line 2: on 2024-05-02, .* split of {ratio}"):
+        read_candles(two_days(columns, first, second), "f")
+
+
+@pytest.mark.parametrize(
+    ("columns", "first", "second"),
+    [
+        (",Stock Splits", "100,0", "101,4.0"),
+        (",Split Ratio", "100,2.0", "101,1.0"),
+        (",Split Ratio", "100,1.0", "101,2.0"),
+        (",Adj Close", "100,90", "50,45"),
+        (",Adj Close", "100,-3", "100,inf"),
+        (",Adj Close,Stock Splits", "100,80,0", "80,80,0"),
+        ("", "100", "75"),
+    ],
+)
+def test_adjusted_prices_dividends_and_crashes_are_no_splits(columns, first, second):
+    assert len(read_candles(two_days(columns, first, second), "f").candles) == 2
+
+
+def test_with_gaps_accepts_only_what_resembles_a_split():
+    assert parse_path("candles f scaled with gaps", lambda _: two_days("", "100", "50"))
+    with pytest.raises(InvalidArgument, match="not adjusted for a split of 2:1"):
+        parse_path("candles f with gaps", lambda _: two_days(",Split Ratio", "100,1", "50,2"))
 
 
 def test_the_number_of_candles_is_limited(monkeypatch):

@@ -11,27 +11,11 @@ from oms.lab import Market
 from oms.local import coins_config
 from oms.messages.enums import EventKind
 from oms.price_paths import PathCause, PathFailed, PathRejected
-from tests.support.path_candles import candles_of, random_candles
+from tests.support.path_candles import candles_of, new_market, random_candles
 from tests.support.seeds import seed_of_this_run
 
 NS = 10**9
 CENT = 100  # Prices are in units of 0.0001.
-
-
-def new_market(*, latency_ms=0, more=None, **instrument):
-    """Return a market whose last price in OAK is exactly 100.00."""
-    oak = {"symbol": "OAK", "reference_price": "100", "price_collar_bps": 2_000} | instrument
-    account = {"firm": "GST", "participant": "P", "cash": "100000000", "all_shares": 1_000_000}
-    config = {
-        "participants": ["P"],
-        "instruments": [oak],
-        "accounts": [account],
-        "users": [{"name": "GUEST", "participant": "P", "password": "X", "accounts": ["GST"]}],
-    }
-    market = Market(config | (more or {}), robots=40, latency_ms=latency_ms)
-    market.paths.start("OAK", "gap to 100").wait()
-    market.administrator.set_last_price("OAK", "100")
-    return market
 
 
 class Tape:
@@ -182,14 +166,102 @@ def test_a_gap_past_an_order_beyond_a_price_band_starts_an_auction_and_leaves_no
     assert order.cum_qty == 0
 
 
+@pytest.mark.parametrize("latency_ms", [0, 60])
+@pytest.mark.parametrize(("side", "other", "sign"), [("BUY", "SELL", -1), ("SELL", "BUY", 1)])
+def test_a_gap_triggers_every_kind_of_stop_from_its_opening_price(side, other, sign, latency_ms):
+    def away(amount):
+        return str(100 + sign * amount)
+
+    market = new_market(latency_ms=latency_ms, market_collar_bps=500 if sign < 0 else 2_000)
+    client = market.client()
+    bracket = client.bracket("OAK", side, 10, away(5), take_profit=away(1), stop_loss=away(8))
+    stops = [
+        client.enter("OAK", other, 50_000, None, terms=Terms(stop_price=away(3))),
+        client.enter("OAK", other, 100, None, terms=Terms(trail="3")),
+    ]
+    touched = client.enter(
+        "OAK", side, 100, None, terms=Terms(stop_price=away(3), is_if_touched=True)
+    )
+    client.settle()
+    tape, opening = Tape(market), 10_000 + sign * 1_500
+    market.paths.start("OAK", f"gap to {away(15)}").wait()
+    client.settle()
+    assert bracket.entry.avg_price == opening * CENT
+    assert touched.avg_price == (opening - sign) * CENT
+    for order in *stops, bracket.legs[1]:
+        assert order.leaves_qty == 0
+        assert 1 <= sign * (order.avg_price / CENT - opening) <= 3
+    assert all(min(abs(at - 10_000), abs(at - opening)) <= 10 for at in tape.cents())
+
+
+@pytest.mark.parametrize("has_bid", [False, True])
+@pytest.mark.parametrize("candle", ["85,88,85,87", "85,85,85,85"])
+def test_a_stop_sells_within_a_candle_that_opens_at_its_low(candle, has_bid):
+    market = new_market()
+    client = market.client()
+    order = client.enter("OAK", "SELL", 500, None, terms=Terms(stop_price="97"))
+    if has_bid:
+        client.enter("OAK", "BUY", 10, "95")
+    client.settle()
+    market.paths.start("OAK", "candles f every 1s", files={"f": f"1704067200,{candle}"}).wait()
+    assert (order.wait(timeout=1).name, order.avg_price) == ("FILLED", 8_500 * CENT)
+
+
+def test_a_market_order_fills_at_any_moment_around_the_auction_of_a_gap():
+    market = new_market(latency_ms=1)
+    client = market.client()
+    bid = client.enter("OAK", "BUY", 100, "92")
+    run = market.paths.start("OAK", "hold for 20ms, gap to 90, hold for 1s")
+    orders = []
+    for side in ("BUY", "SELL") * 100:
+        orders.append(client.enter("OAK", side, 1, None))
+        market.sleep(0.0003)
+    run.wait()
+    client.settle()
+    assert all(order.cum_qty == 1 for order in orders)
+    assert {round(order.avg_price / 10_000) for order in orders} == {100, 90}
+    assert (bid.cum_qty, bid.avg_price) == (100, 9_000 * CENT)
+
+
+def test_a_gap_ends_no_halt_and_leaves_the_administrator_logged_in():
+    market = new_market()
+    market.client().enter("OAK", "BUY", 100, "95").outcome()
+    run = market.paths.start("OAK", "gap to 90, hold for 1s, gap to 80")
+    market.administrator.set_phase("OAK", "HALTED")
+    with pytest.raises(PathFailed, match="phase HALTED"):
+        run.wait()
+
+
+def test_the_orders_for_the_auction_of_a_gap_do_not_outlive_the_day():
+    market = new_market(latency_ms=60)
+    market.client().enter("OAK", "BUY", 100, "95").outcome()
+    run = market.paths.start("OAK", "hold for 1s, gap to 90")
+    while len(market.administrator.orders("MAKE1").orders) < 18:
+        assert run.status().state == "running"
+        market.sleep(0.01)
+    market.administrator.end_day()
+    with pytest.raises(PathFailed):
+        run.wait()
+    assert market.administrator.orders("MAKE1").orders == []
+
+
+def test_repaired_candles_are_counted_in_the_status():
+    files = {"f": "1704067200,100,101,99,101.5"}
+    status = new_market().paths.start("OAK", "candles f every 1s", files=files).wait()
+    assert (status.repaired_candles, status.price) == (1, Decimal("101.5"))
+
+
 def test_a_file_that_no_step_uses_is_rejected():
     files = dict.fromkeys(("used", "spare"), "1704067200,100,110,90,100")
     with pytest.raises(InvalidArgument, match="no step uses the entry 'spare'"):
         new_market().paths.start("OAK", "candles used every 1s", files=files)
 
 
-@pytest.mark.parametrize("path", ["gap down 15%", "down 15% in 2s"])
-def test_resting_orders_in_the_way_are_filled_at_their_own_prices(path):
+@pytest.mark.parametrize(
+    ("path", "prices"),
+    [("gap down 15%", (850_000, 850_000)), ("down 15% in 2s", (950_000, 900_000))],
+)
+def test_resting_orders_get_the_opening_price_in_a_gap_and_their_own_in_a_move(path, prices):
     market = new_market()
     client = market.client()
     large, small = client.enter("OAK", "BUY", 900_000, "95"), client.enter("OAK", "BUY", 1, "90")
@@ -198,7 +270,7 @@ def test_resting_orders_in_the_way_are_filled_at_their_own_prices(path):
     tape = Tape(market)
     assert market.paths.start("OAK", path).wait().price == 85
     client.settle()
-    assert (large.leaves_qty, large.avg_price, small.avg_price) == (0, 950_000, 900_000)
+    assert (large.leaves_qty, large.avg_price, small.avg_price) == (0, *prices)
     assert (beyond.cum_qty, min(tape.cents())) == (0, 8_500)
 
 
