@@ -87,7 +87,7 @@ class PathOrders:
         best = self._quote_prices(taking_side, price)[0]
         probe = self._enter(taking_side, self._quote_qty, best, "DAY", _POST_ONLY)
         restored = self._enter(resting_side, self._quote_qty, earlier[0], "DAY", _POST_ONLY)
-        temporary = [probe, restored]
+        temporary: list[Order] = [probe, restored]
         while restored.state is OrderState.PENDING:
             yield RESPONSE
         self.check_responses()
@@ -105,7 +105,8 @@ class PathOrders:
         also cancels its entry at the end of the day, so no entry waits for another opening.
         """
         sizes = [(resting_side, self._quote_qty), (taking_side, self._quote_qty)]
-        entries, quotes = [], []
+        entries: list[Order] = []
+        quotes: list[Order] = []
         for side, qty in sizes + [(taking_side, self._qty_max)] * _AUCTION_ORDERS:
             other = taking_side if side is resting_side else resting_side
             best = self._quote_prices(other, price)[0]

@@ -42,7 +42,7 @@ class Paper:
         for robot in self.crowd.robots:
             robot.join(self.market.client(robot.name))
         self.crowd.begin(venue.engine.directory(), (), venue.engine.account)
-        self.paths = PricePaths(LabPaths(venue, self.crowd))
+        self.paths = PricePaths(LabPaths(venue, self.crowd, self.market._host.session()))
         self.run(2)
 
     def read(self):
