@@ -215,4 +215,4 @@ def _for_links(planned: Planned) -> Planned:
 def _cut(rng: Random, order: Order) -> c.CutOrder:
     order_id = order.order_id + (rng.random() < 0.1)
     left = rng.choice((0, order.leaves // 2, order.leaves))
-    return c.CutOrder(order.session_id, order.user_ref_num, order_id, left)
+    return c.CutOrder(order.session_id, order.user_ref_num, order_id, left, order_id % 2)
