@@ -22,14 +22,26 @@ class LeftoverBook:
     def play(self, messages: Messages) -> None: ...
     def finish(self) -> tuple[npt.NDArray[np.int64], Messages]: ...
 
+class LaterUpdates:
+    def __init__(
+        self, changes: tuple[npt.NDArray[np.integer], ...], *, within_ns: int, needs_removal: bool
+    ) -> None: ...
+
 class LevelBook:
     trades: Final[int]
     displayed_trades: Final[int]
     volume: Final[int]
     displayed_volume: Final[int]
     crossed: Final[int]
+    off_book: Final[int]
     def __init__(
-        self, model: str, *, update_within_ns: int, has_stale_levels: bool, order_max: int
+        self,
+        model: str,
+        *,
+        update_within_ns: int,
+        has_stale_levels: bool,
+        order_max: int,
+        later: LaterUpdates | None = None,
     ) -> None: ...
     def play(self, changes: npt.NDArray[np.void]) -> Messages: ...
     def finish(self) -> Messages: ...

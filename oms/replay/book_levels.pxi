@@ -12,6 +12,54 @@ cdef enum QueueModel:
 cdef enum:
     EXACT_ORDERS_MAX = 8  # In a longer queue, `proportional` cancels in steps.
     STEPS_PER_LEVEL = 100  # A step is at most this part of the level's size.
+    AHEAD_MAX = 1 << 16  # changes that are searched for the update of one level
+
+
+@cython.final
+cdef class LaterUpdates:
+    """All changes of a feed, in which the updates after a trade are looked up."""
+
+    cdef const int64_t[:] times_ns, prices, sizes
+    cdef const uint8_t[:] kinds
+    cdef const int8_t[:] directions
+    cdef int64_t within_ns
+    cdef bint needs_removal
+
+    def __cinit__(self, changes, *, int64_t within_ns, bint needs_removal):
+        if len({len(column) for column in changes}) != 1:
+            raise ValueError("the columns of the changes have different lengths")
+        self.times_ns, self.kinds, self.directions, self.prices, self.sizes = changes
+        self.within_ns, self.needs_removal = within_ns, needs_removal
+
+    cdef bint leave_untouched(self, Level* level, Py_ssize_t trade, bint can_be_stale) noexcept:
+        """Whether the data goes on after the row `trade`, and shows no effect on the level."""
+        cdef int64_t key, size = level.stated
+        cdef Py_ssize_t row, count = self.kinds.shape[0]
+        cdef bint goes_on = False
+        for row in range(trade + 1, count):
+            if self.times_ns[row] != self.times_ns[row - 1] and self.is_touched(level, size):
+                return False
+            if self.times_ns[row] - self.times_ns[trade] > self.within_ns:
+                return True
+            if row - trade > AHEAD_MAX:
+                return False
+            goes_on |= self.kinds[row] != TRADE
+            key = self.prices[row] * self.directions[row]
+            if self.kinds[row] == LEVEL:
+                if key == level.key:
+                    size = self.sizes[row]
+                elif can_be_stale and self.directions[row] != level.direction:
+                    if key and self.sizes[row] and -key <= level.key:
+                        return False
+            elif self.kinds[row] == EDGE:
+                if self.directions[row] == level.direction and (not key or key < level.key):
+                    size = 0
+            elif self.kinds[row] != TRADE:  # A snapshot removes the levels that it does not repeat.
+                size = 0
+        return goes_on and not self.is_touched(level, size)
+
+    cdef inline bint is_touched(self, Level* level, int64_t size) noexcept:
+        return not size or (size != level.stated and not self.needs_removal)
 
 
 @cython.final
@@ -24,14 +72,17 @@ cdef class LevelBook(MessageBook):
     cdef OrderedMap update  # the new sizes by key
     cdef OrderedMap due  # when to compare a level with the data again, by key
     cdef uint64_t draws
-    cdef readonly uint64_t trades, displayed_trades, volume, displayed_volume, crossed
+    cdef LaterUpdates later  # None if every trade of the feed is one of its book
+    cdef Py_ssize_t played  # changes
+    cdef readonly uint64_t trades, displayed_trades, volume, displayed_volume, crossed, off_book
 
     def __cinit__(
-        self, model, *, int64_t update_within_ns, bint has_stale_levels, int64_t order_max
+        self, model, *, int64_t update_within_ns, bint has_stale_levels, int64_t order_max,
+        LaterUpdates later=None,
     ):
         if not 0 < order_max <= ORDER_QTY_MAX:
             raise ValueError(f"an order cannot have the size {order_max}")
-        self.order_max = order_max
+        self.order_max, self.later = order_max, later
         self.model = {"cautious": CAUTIOUS, "proportional": PROPORTIONAL, "hopeful": HOPEFUL}[model]
         self.update_within_ns, self.has_stale_levels = update_within_ns, has_stale_levels
         self.update, self.due = OrderedMap(), OrderedMap()
@@ -42,6 +93,7 @@ cdef class LevelBook(MessageBook):
         cdef Py_ssize_t row
         for row in range(rows.count):
             self.apply(<Change*>rows.at(row))
+            self.played += 1
         return self.take_messages()
 
     def finish(self):
@@ -165,6 +217,12 @@ cdef class LevelBook(MessageBook):
 
     cdef int trade(self, int direction, int64_t price, int64_t size) except -1:
         cdef int64_t part, lacking = size
+        if self.later is not None and (
+            (direction >= 0 and self.passes_untouched(self.bids, price))
+            or (direction <= 0 and self.passes_untouched(self.asks, -price))
+        ):
+            self.off_book += 1
+            return 0
         if direction:
             lacking = self.trade_displayed(self.side(direction), key_of(price, direction), size)
         self.trades += 1
@@ -176,6 +234,18 @@ cdef class LevelBook(MessageBook):
             self.write(EXECUTE_HIDDEN, direction, part, 0, price)
             lacking -= part
         return 0
+
+    cdef bint passes_untouched(self, Side side, int64_t key) noexcept:
+        """Whether a trade at `key` passes a level in view that the next updates leave as it is."""
+        cdef Py_ssize_t place
+        cdef Level* level
+        for place in reversed(range(side.count())):
+            level = side.at(place)
+            if level.key <= key or level.key < side.edge:
+                break
+            if level.size and self.later.leave_untouched(level, self.played, self.has_stale_levels):
+                return True
+        return False
 
     cdef int64_t trade_displayed(self, Side side, int64_t key, int64_t size) except -1:
         """Empty the better levels, execute the level at `key`, and return what it lacks."""

@@ -33,6 +33,7 @@ from oms.replay.stated_quotes import SIDES, mark_outdated, stated_quotes
 from oms.replay.table import Floats, Mask
 from oms.replay.trade_checks import side_faults
 
+OFF_BOOK: Final = "trades that never touched the book, such as block trades and late reports"
 DECIMAL_QUOTE: Final = np.dtype(
     [("time_ns", "<i8"), *((name, "<f8") for name in ("bid", "bid_size", "ask", "ask_size"))]
 )
@@ -79,7 +80,7 @@ def infer_orders(
         inferred.messages, units=scale.units, tick=tick, lot=scale.lot, best=best,
         edges=inferred.edges, queue_model=f"the queue model is {model}: {QUEUE_MODELS[model]}",
         remarks=(*scale.remarks, *rounding.remarks(), *_remarks(inferred, feed)), faults=faults,
-    ).with_skipped(skipped)  # fmt: skip
+    ).with_skipped(skipped | {OFF_BOOK: inferred.off_book})  # fmt: skip
     return with_price_unit(converted, scale.stated_units, name)
 
 

@@ -1,6 +1,6 @@
 """Infers orders from the changes of price levels and from trades.
 
-Called by `level_conversion.py`. Pure. No message depends on a later change. The rules:
+Called by `level_conversion.py`. Pure. Only the last rule looks at later changes. The rules:
 
 * A rise of a level is a new order at the back of its queue.
 * A trade removes all better levels, and executes its own level from the front. What that level
@@ -8,8 +8,11 @@ Called by `level_conversion.py`. Pure. No message depends on a later change. The
 * A fall that no trade explains is a cancellation, whose place in the queue the model decides.
 * Changes with the same time are one update, in which the falls come before the rises.
 * A snapshot replaces the book. The levels that it repeats keep their queues.
+* A trade from a separate table is skipped if it passes a level that no update then touches. It is a
+  block trade or a late report.
 """
 
+from enum import Enum, auto
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -20,7 +23,7 @@ from oms.replay import book as compiled
 from oms.replay.blocks import Blocks
 from oms.replay.edges import Edges, edges_of
 from oms.replay.level_changes import Change
-from oms.replay.lobster import Messages
+from oms.replay.lobster import NS, Messages
 from oms.replay.packets import Integers
 from oms.replay.progress import Bar
 
@@ -34,6 +37,13 @@ BLOCK: Final = 1 << 15  # changes
 LEVEL_SIZE_MAX: Final = compiled.LEVEL_SIZE_MAX
 
 
+class Touch(Enum):
+    """The update that shows that a trade has really passed a level."""
+
+    CHANGE = auto()  # The feed combines changes, so the level may have been refilled.
+    REMOVAL = auto()
+
+
 class Feed(NamedTuple):
     """How a source reports its book."""
 
@@ -41,6 +51,8 @@ class Feed(NamedTuple):
     update_within_ns: int
     # Whether a level that a newer one crosses is stale. Otherwise the newer one is held back.
     has_stale_levels: bool
+    # None if the trades are those of the book's own feed.
+    touch: Touch | None = None
 
 
 class IntegerChanges(NamedTuple):
@@ -63,6 +75,7 @@ class Inferred(NamedTuple):
     volume: int
     displayed_volume: int
     crossed: int  # levels that were removed or held back because the book was crossed
+    off_book: int  # skipped trades, which the other counts exclude
 
 
 def orders_of(
@@ -74,7 +87,10 @@ def orders_of(
     Raises: SettingsError.
     """
     count, blocks = len(changes.kinds), Blocks(name)
-    book = compiled.LevelBook(model, order_max=order_max, **feed._asdict())
+    book = compiled.LevelBook(
+        model, update_within_ns=feed.update_within_ns, has_stale_levels=feed.has_stale_levels,
+        order_max=order_max, later=_later_updates(changes, feed.touch),
+    )  # fmt: skip
     with bar("inferring orders", count, "changes") as progress:
         for start in range(0, count, BLOCK):
             columns = [column[start : start + BLOCK] for column in changes]
@@ -85,5 +101,16 @@ def orders_of(
     edges = edges_of(changes.times_ns[at], changes.directions[at], changes.prices[at])
     return Inferred(
         blocks.joined(), edges if len(edges) else None, book.trades,
-        book.displayed_trades, book.volume, book.displayed_volume, book.crossed,
+        book.displayed_trades, book.volume, book.displayed_volume, book.crossed, book.off_book,
     )  # fmt: skip
+
+
+def _later_updates(changes: IntegerChanges, touch: Touch | None) -> compiled.LaterUpdates | None:
+    """An update is due within a second, or within two periods of a slower feed."""
+    if touch is None:
+        return None
+    pauses_ns = np.diff(changes.times_ns[:BLOCK][changes.kinds[:BLOCK] != Change.TRADE])
+    period_ns = int(pauses_ns[pauses_ns > 0].min()) if pauses_ns.any() else 0
+    return compiled.LaterUpdates(
+        changes, within_ns=max(NS, 2 * period_ns), needs_removal=touch is Touch.REMOVAL
+    )

@@ -21,7 +21,7 @@ from oms.replay.disorder import Disorder, delays_of, disorder_of, moment_text, r
 from oms.replay.instruments import OneSymbol, partitions_of
 from oms.replay.level_changes import CHANGE, Change, Changes, changes_of, in_order
 from oms.replay.level_conversion import DecimalChanges, infer_orders
-from oms.replay.level_orders import Feed
+from oms.replay.level_orders import Feed, Touch
 from oms.replay.lobster import NS
 from oms.replay.packets import Integers
 from oms.replay.progress import Bar
@@ -34,7 +34,7 @@ from oms.replay.time_span import DAY_NS, TimeSpan
 from oms.replay.trade_checks import coverage_faults
 
 # Feeds that combine their updates send them every 100 ms, or every second at the slowest.
-FEED: Final = Feed(update_within_ns=NS, has_stale_levels=True)
+FEED: Final = Feed(update_within_ns=NS, has_stale_levels=True, touch=Touch.CHANGE)
 OWN_COLUMNS: Final = frozenset({"time", "side", "price", "size"})
 _BOOK_SIDES: Final = {"bid": 1, "ask": -1}
 _RESTING_SIDES: Final = {"buy": -1, "sell": 1, "unknown": 0}  # by the side of the aggressor

@@ -64,7 +64,7 @@ def mixing_faults(quotes: Quotes, exchanges: Collection[str]) -> tuple[str, ...]
         )
         return (fault,)
     share = np.mean((bids[1:] < bids[:-1]) & (asks[1:] > asks[:-1]))
-    if share <= _WIDENING_SHARE_MAX or _is_sampled(quotes) or not are_consolidated(exchanges):
+    if share <= _WIDENING_SHARE_MAX or is_sampled(quotes) or not are_consolidated(exchanges):
         return ()
     fault = (
         f"both sides move apart in {share:.0%} of the quotes, so check that the rows are not those "
@@ -79,7 +79,7 @@ def sampling_faults(quotes: Quotes, trades: Changes, next_quotes: Integers) -> t
     The first trade after a sample fits that sample better than the sample before it, unless each
     sample has the state at the end of its period.
     """
-    if not _is_sampled(quotes):
+    if not is_sampled(quotes):
         return ()
     rows, firsts = np.unique(next_quotes - 1, return_index=True)
     rows, prices = rows[rows > 0], trades["price"][firsts[rows > 0]]
@@ -100,8 +100,9 @@ def sampling_faults(quotes: Quotes, trades: Changes, next_quotes: Integers) -> t
     return (fault,)
 
 
-def _is_sampled(quotes: Quotes) -> bool:
-    return not (quotes["time_ns"] % _SAMPLE_NS_MIN).any()
+def is_sampled(quotes: Quotes) -> bool:
+    times_ns = quotes["time_ns"]  # The first quotes usually decide, which saves time.
+    return not any((part % _SAMPLE_NS_MIN).any() for part in (times_ns[:_QUOTES_MIN], times_ns))
 
 
 def size_faults(quotes: Quotes, trades: Changes, exchanges: Collection[str]) -> tuple[str, ...]:

@@ -19,7 +19,7 @@ from oms.replay.disorder import delays_of, disorder_of, refuse_unsorted
 from oms.replay.instruments import OneSymbol, partitions_of
 from oms.replay.level_changes import CHANGE, Changes, Differences, in_order
 from oms.replay.level_conversion import DECIMAL_QUOTE, DecimalChanges, infer_orders
-from oms.replay.level_orders import Feed
+from oms.replay.level_orders import Feed, Touch
 from oms.replay.level_tables import check_identities, read_trades, trades_within
 from oms.replay.lobster import Quotes
 from oms.replay.mixed_quotes import BEST_QUOTES, EXCHANGE_CODE, MixedQuotes
@@ -27,6 +27,7 @@ from oms.replay.packets import Integers
 from oms.replay.progress import Bar
 from oms.replay.quote_checks import (
     exchange_faults,
+    is_sampled,
     mixing_faults,
     precision_faults,
     price_faults,
@@ -103,7 +104,8 @@ def read_quotes(
 
     changes = _changes(quotes, trades, next_quotes, table.name)
     best = _last_of_seconds(quotes, trades)
-    converted = infer_orders(changes, FEED, table.name, queue, bar, increments, quotes=best)
+    feed = FEED._replace(touch=Touch.CHANGE if is_sampled(quotes) else Touch.REMOVAL)
+    converted = infer_orders(changes, feed, table.name, queue, bar, increments, quotes=best)
     skipped |= {
         f"trades away from the exchanges (exchange {FINRA})": trade_rows.off_exchange,
         "trades before or after the quotes": len(listed) - len(trades),
