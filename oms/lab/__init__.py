@@ -6,7 +6,7 @@ is first used.
 """
 
 lazy from oms._core.engine import Strategy
-lazy from oms.lab.backtest.agreement import Agreement, ReplayWarning
+lazy from oms.lab.backtest.agreement import Agreement
 lazy from oms.lab.backtest.day_report import Report
 lazy from oms.lab.backtest.day_venue import DayInstrument
 lazy from oms.lab.backtest.recorded import RecordedDay
@@ -26,6 +26,6 @@ lazy from oms.messages.views import AccountView, BalanceView, BookView, LevelVie
 
 __all__ = [
     "AccountView", "Agreement", "BacktestWarning", "BalanceView", "BookView", "DayInstrument",
-    "Feed", "LevelView", "LimitsView", "Market", "PositionView", "RecordedDay", "ReplayWarning",
+    "Feed", "LevelView", "LimitsView", "Market", "PositionView", "RecordedDay",
     "Report", "Run", "Strategy", "Summary", "Table", "Terms", "Today", "Trader", "Why", "sweep",
 ]  # fmt: skip

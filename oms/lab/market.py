@@ -144,12 +144,13 @@ class Market(FaultInjection):
         inverse: bool | str | Mapping[str, bool | str] | None = None,
         maker_fee: "Tick | Mapping[str, Tick] | None" = None,
         taker_fee: "Tick | Mapping[str, Tick] | None" = None,
+        accept: str | Sequence[str] | None = None,
         cache: Path | str | None = None, progress: bool | None = None, **options: object,
     ) -> "RecordedDay":  # fmt: skip
         """Load a recorded trading day for a backtest.
 
-        The day is first replayed without a strategy and compared with the file. If they agree
-        poorly, a `ReplayWarning` is issued.
+        The day is first replayed without a strategy and compared with the file. Data that
+        is detectably wrong is rejected (docs/reference/data-alarms.md).
 
         Args:
             recording: A LOBSTER message file, an ITCH 5.0 day file, a Databento `mbo`, `mbp-10` or
@@ -165,7 +166,7 @@ class Market(FaultInjection):
             latency_ms: The one-way network delay of your strategy in milliseconds, from 0 to
                 10,000. A pair gives the delay to the venue and the delay back.
             at: The time of day at which to start, such as "10:15" or "10:15:03.250". The default is
-                the start of the recording.
+                the start of the recording. It needs `time_zone` unless the data has its market's.
             tick: The step between valid prices, such as "0.25", or a dictionary with the tick of
                 some symbols. By default, it is derived from the recorded prices.
             time_zone: The time zone of `at`, of the results, and of the data's times that have no
@@ -182,6 +183,7 @@ class Market(FaultInjection):
                 All money is then in that currency.
             maker_fee: Your fee for each share or contract of a resting order.
             taker_fee: Your fee for each share or contract of an incoming order.
+            accept: The name of a false alarm about the data, or a list of such names.
             cache: A directory in which the converted day is kept for later calls.
             progress: Whether to show progress on standard error. By default, it appears after one
                 second in a terminal and in a notebook.
@@ -189,14 +191,15 @@ class Market(FaultInjection):
                 file or DataFrame with the trades of quotes or level updates. `queue` is the queue
                 model for price levels: "cautious" (the default), "proportional" or "hopeful".
                 `orderbook` is LOBSTER's order book file, and `levels` is the number of price levels
-                in a LOBSTER message file that is used without it.
+                in a LOBSTER message file that is used without it. `round_lot`, `swap_quotes`,
+                `reverse_trades` and `shift_trades_ms` correct the data.
 
         Returns:
             A market that replays the recorded orders as simulated time passes.
 
         Raises:
-            QuorateError: The file cannot be read, does not contain `symbol`, or does not cover the
-                time `at`.
+            QuorateError: The file cannot be read, appears to be wrong, does not contain `symbol`,
+                or does not cover the time `at`.
             ValueError: `latency_ms` is out of range.
             MemoryError: The system has refused memory, for example because of `ulimit -v`.
         """
@@ -207,7 +210,7 @@ class Market(FaultInjection):
                 recording, symbol=symbol, latency_ms=latency_ms, at=at, tick=tick,
                 time_zone=time_zone, maker_bps=maker_bps, taker_bps=taker_bps, lot=lot,
                 multiplier=multiplier, inverse=inverse, maker_fee=maker_fee, taker_fee=taker_fee,
-                cache=cache, progress=progress, **options,
+                accept=accept, cache=cache, progress=progress, **options,
             )  # fmt: skip
 
     def client(self, user: str = GUEST, *, from_seq: int = 1, strict_prices: bool = True) -> Client:

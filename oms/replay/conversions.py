@@ -28,6 +28,7 @@ from oms.replay import (
 )
 from oms.replay.columns import CellTypes
 from oms.replay.converted import Converted
+from oms.replay.corrections import Corrections
 from oms.replay.disorder import Disorder, delays_of, disorder_of
 from oms.replay.frames import Frame, frame_table, is_frame
 from oms.replay.halts import with_implied_halts
@@ -50,23 +51,32 @@ _USES: Final = {
     "orderbook": "a LOBSTER message file",
     "queue": "price-level data; individual orders have their real places in the queue",
     "levels": "a LOBSTER message file without its order book file",
+    "round_lot": "a table of quotes",
+    "swap_quotes": "a table of quotes",
+    "reverse_trades": "data with a separate table of trades",
+    "shift_trades_ms": "data with a separate table of trades",
 }
 
 
 class Options(NamedTuple):
-    """The data that accompanies a recording, and the queue model for price levels."""
+    """The data that accompanies a recording, the queue model for price levels, and corrections."""
 
     trades: Frame | PathLike[str] | str | None = None
     orderbook: PathLike[str] | str | None = None
     queue: str | None = None
     levels: int | None = None
+    round_lot: int | None = None
+    swap_quotes: bool | None = None
+    reverse_trades: bool | None = None
+    shift_trades_ms: float | None = None
 
     def allow_only(self, name: str, *allowed: str) -> None:
         """Refuse the options that the data `name` has no use for. Raises: SettingsError."""
         for option, value in self._asdict().items():
             if value is not None and option not in allowed:
                 why = f"the option `{option}` applies only to {_USES[option]}"
-                raise refusal(name, why, f"remove {option}= or --{option}")
+                flag = "" if option in Corrections._fields else f" or --{option}"
+                raise refusal(name, why, f"remove {option}={flag}")
         if self.queue is not None and self.queue not in list(QUEUE_MODELS):
             why = f"{printed(str(self.queue))} is not a queue model"
             raise refusal(name, why, f"choose one of {', '.join(QUEUE_MODELS)}")
@@ -184,8 +194,11 @@ def _convert_levels(
     if databento_levels.has_columns(table.names):
         options.allow_only(table.name, "queue")
         return databento_levels.read_mbp(table, symbol, options.queue, bar, increments)
-    options.allow_only(table.name, "queue", "trades")
     has_quotes = not level_tables.has_columns(table.names)
+    allowed = Corrections._fields if has_quotes else ("reverse_trades", "shift_trades_ms")
+    options.allow_only(table.name, "queue", "trades", *allowed)
+    corrections = Corrections._make(getattr(options, one) for one in Corrections._fields)
+    corrections.check(table.name)
     if options.trades is None:
         rows = "quotes" if has_quotes else "level updates"
         why = f"{rows} need their trades, because otherwise no resting order would be filled"
@@ -195,8 +208,13 @@ def _convert_levels(
             do = f"if the rows are orders, name those two columns; otherwise, {do}"
         raise refusal(table.name, why, do)
     trades = _trades_table(options.trades, bar, local_zone)
-    read = quote_tables.read_quotes if has_quotes else level_tables.read_levels
-    return read(table, trades, symbol, options.queue, bar, increments)
+    if has_quotes:
+        return quote_tables.read_quotes(
+            table, trades, symbol, options.queue, bar, increments, corrections, local_zone
+        )
+    return level_tables.read_levels(
+        table, trades, symbol, options.queue, bar, increments, corrections
+    )
 
 
 @contextlib.contextmanager

@@ -27,6 +27,7 @@ import numpy as np
 import numpy.typing as npt
 
 from oms.replay import book
+from oms.replay.alarms import Alarm
 from oms.replay.disorder import moment_text
 from oms.replay.lobster import Messages, Quotes
 
@@ -60,7 +61,7 @@ class Orders:
             f"first at {moment_text(self._book.first_unresolved_ns)} UTC; your orders may lack "
             "fills from these trades"
         )
-        return (text,)
+        return (Alarm.UNRESOLVED_TRADES.fault(text),)
 
     def messages(self, events: Events) -> Messages:
         """The messages for these records, with times since 1970."""

@@ -9,6 +9,7 @@ from typing import Final
 
 import numpy as np
 
+from oms.replay.alarms import Alarm
 from oms.replay.databento_book import Events
 from oms.replay.disorder import moment_text
 from oms.replay.lobster import NS
@@ -66,7 +67,7 @@ class LoneFills:
             f"{moment_text(min(seconds) * NS)} UTC; they cannot fill your orders, so keep the "
             "records of all actions"
         )
-        return (text,)
+        return (Alarm.MISSING_TRADES.fault(text),)
 
 
 def _seconds(times_ns: Integers) -> list[int]:

@@ -9,6 +9,7 @@ from typing import Final
 import numpy as np
 import numpy.typing as npt
 
+from oms.replay.alarms import Alarm
 from oms.replay.disorder import NOTICEABLE_SHARE_MAX, moment_text
 from oms.replay.packets import Integers
 from oms.replay.table import Mask
@@ -50,7 +51,7 @@ class FlaggedGaps:
         first_ns = self._bounds_ns[0]
         start = f"after {moment_text(first_ns)} UTC" if first_ns else "from the start of the file"
         cause = "Databento has flagged a gap in the feed (F_MAYBE_BAD_BOOK)"
-        return (f"{cause}, so the book may be wrong {start}",)
+        return (Alarm.FLAGGED_GAP.fault(f"{cause}, so the book may be wrong {start}"),)
 
 
 class FirstSnapshot:
@@ -80,9 +81,10 @@ class FirstSnapshot:
                 "the column `flags` is missing, so an opening snapshot cannot be recognized, and "
                 f"older orders may be missing{until}; export the data with that column"
             )
-            return (text,)
+            return (Alarm.NO_SNAPSHOT.fault(text),)
         cause = "the file begins without a snapshot or a cleared book"
-        return (f"{cause}, so older orders are missing{until}; request the data from 00:00 UTC",)
+        text = f"{cause}, so older orders are missing{until}; request the data from 00:00 UTC"
+        return (Alarm.NO_SNAPSHOT.fault(text),)
 
 
 class UntimedRecords:
@@ -100,7 +102,8 @@ class UntimedRecords:
         return (self._text(),) if self._count and not self.faults() else ()
 
     def faults(self) -> tuple[str, ...]:
-        return (self._text(),) if self._count > NOTICEABLE_SHARE_MAX * self._total else ()
+        is_frequent = self._count > NOTICEABLE_SHARE_MAX * self._total
+        return (Alarm.MISSING_TIMES.fault(self._text()),) if is_frequent else ()
 
     def _text(self) -> str:
         return (

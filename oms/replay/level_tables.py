@@ -14,9 +14,11 @@ import msgspec
 import numpy as np
 import numpy.typing as npt
 
+from oms.replay.alarms import Alarm
 from oms.replay.blocks import Blocks
 from oms.replay.columns import Column
 from oms.replay.converted import Converted
+from oms.replay.corrections import Corrections
 from oms.replay.disorder import Disorder, delays_of, disorder_of, moment_text, refuse_unsorted
 from oms.replay.instruments import OneSymbol, partitions_of
 from oms.replay.level_changes import CHANGE, Change, Changes, changes_of, in_order
@@ -27,7 +29,7 @@ from oms.replay.packets import Integers
 from oms.replay.progress import Bar
 from oms.replay.refusal import refusal
 from oms.replay.repeated_trades import id_keys, is_repeated
-from oms.replay.scaling import INFERRED, Increments
+from oms.replay.scaling import Increments
 from oms.replay.snapshots import snapshot_rows
 from oms.replay.table import MISSING, Block, Floats, Table
 from oms.replay.time_span import DAY_NS, TimeSpan
@@ -65,12 +67,13 @@ def has_columns(columns: Sequence[str]) -> bool:
 
 def read_levels(
     table: Table, open_trades: AbstractContextManager[Table], symbol: str | None,
-    queue: str | None, bar: Bar, increments: Increments = INFERRED,
+    queue: str | None, bar: Bar, increments: Increments, corrections: Corrections,
 ) -> Converted:  # fmt: skip
     """Infer the orders of one instrument. Raises: SettingsError."""
     with open_trades as trades:
         trade_rows = OneSymbol(trades, symbol)
         listed, skipped_trades = read_trades(trades, trade_rows)
+    corrections.correct_trades(listed, trades.name)
     rows = OneSymbol(table, symbol)
     levels, early, disorder = _levels(table, rows, keeps_early=increments.are_stated)
     check_identities(rows.identity, trade_rows.identity, table.name)
@@ -93,7 +96,7 @@ def read_levels(
     start_ns = int(converted.messages["time_ns"][:1].min(initial=snapshot_ns))
     return msgspec.structs.replace(
         converted, symbol=rows.symbol, disorder=disorder, faults=converted.faults + faults,
-        incomplete_ns=snapshot_ns - start_ns,
+        incomplete_ns=snapshot_ns - start_ns, has_market_zone="local_timestamp" in table.names,
     ).with_skipped(skipped)  # fmt: skip
 
 
@@ -106,7 +109,7 @@ def _depth_faults(levels: _Levels) -> tuple[str, ...]:
         "trades away from the exchanges can fill your orders; load the data as quotes "
         "(docs/market-data-files.md, Quotes and trades)"
     )
-    return (fault,)
+    return (Alarm.QUOTES_AS_SNAPSHOTS.fault(fault),)
 
 
 def _merged(levels: _Levels, trades: Changes) -> DecimalChanges:

@@ -10,6 +10,7 @@ from typing import Final
 
 import numpy as np
 
+from oms.replay.alarms import Alarm
 from oms.replay.lobster import Kind, Messages
 from oms.replay.packets import Integers
 from oms.replay.scaling import FLOAT_ERROR, blocks_of
@@ -96,7 +97,7 @@ class Rounding:
             f"rounding to the lot {self._lot_text} changes the recorded sizes by {share:.0%}, so "
             "state a smaller lot"
         )
-        return (fault,)
+        return (Alarm.LOT.fault(fault),)
 
     def _count(self, sizes: Floats, lots: Integers, is_trade: Mask) -> None:
         changed = np.flatnonzero(_is_changed(sizes, lots))

@@ -8,6 +8,7 @@ from typing import Final
 
 import numpy as np
 
+from oms.replay.alarms import Alarm
 from oms.replay.level_changes import Changes
 from oms.replay.lobster import NS, Quotes
 from oms.replay.mixed_quotes import BEST_QUOTES
@@ -24,6 +25,7 @@ _ROUND_LOT_MIN: Final = 10  # Only stocks above $10,000 have a smaller round lot
 # These shares of the sizes are multiples of the round lot. Chance alone would give 1%.
 _ROUND_TRADES_MIN: Final = 0.03
 _ROUND_QUOTES_MIN: Final = 0.1
+_SIZES_COMPARED: Final = 10_000
 _MULTIPLY: Final = "if bid_size and ask_size count round lots, multiply them by the round lot"
 _OUTSIDE_SHARE_MAX: Final = 1 / 3
 _FAR: Final = 0.002  # A trade is far from a quote beyond this share of the price and five spreads.
@@ -43,9 +45,17 @@ def side_faults(quotes: Quotes) -> tuple[str, ...]:
         return ()
     bids, asks = quotes["bid"], quotes["ask"]
     if np.mean((bids > asks) & (asks > 0)) > 0.5:
-        return ("most quotes are crossed, so check that the bid and the ask are not swapped",)
+        return (
+            Alarm.SWAPPED_QUOTES.fault(
+                "most quotes are crossed, so check that the bid and the ask are not swapped"
+            ),
+        )
     if bids.any() and asks.any() and not ((bids > 0) & (asks > 0)).any():
-        return ("no quote has both sides, but each row must state both the bid and the ask",)
+        return (
+            Alarm.ONE_SIDED_QUOTES.fault(
+                "no quote has both sides, but each row must state both the bid and the ask"
+            ),
+        )
     return ()
 
 
@@ -62,7 +72,7 @@ def mixing_faults(quotes: Quotes, exchanges: Collection[str]) -> tuple[str, ...]
             f"quotes that are more than {_SPIKE - 1:.0%} away from both neighbors: {count:,}; "
             "check that all rows are valid quotes of the same stock"
         )
-        return (fault,)
+        return (Alarm.MIXED_QUOTES.fault(fault),)
     share = np.mean((bids[1:] < bids[:-1]) & (asks[1:] > asks[:-1]))
     if share <= _WIDENING_SHARE_MAX or is_sampled(quotes) or not are_consolidated(exchanges):
         return ()
@@ -70,7 +80,7 @@ def mixing_faults(quotes: Quotes, exchanges: Collection[str]) -> tuple[str, ...]
         f"both sides move apart in {share:.0%} of the quotes, so check that the rows are not those "
         f"of separate exchanges; if they are, {BEST_QUOTES}"
     )
-    return (fault,)
+    return (Alarm.MIXED_QUOTES.fault(fault),)
 
 
 def sampling_faults(quotes: Quotes, trades: Changes, next_quotes: Integers) -> tuple[str, ...]:
@@ -97,7 +107,7 @@ def sampling_faults(quotes: Quotes, trades: Changes, next_quotes: Integers) -> t
         'future; give each sample the time of its end, as with resample(label="right", '
         'closed="right")'
     )
-    return (fault,)
+    return (Alarm.QUOTE_TIMES.fault(fault),)
 
 
 def is_sampled(quotes: Quotes) -> bool:
@@ -117,13 +127,13 @@ def size_faults(quotes: Quotes, trades: Changes, exchanges: Collection[str]) -> 
             f"the median size of a quote is {quoted:,g}, but a quarter of the trades have "
             f"{traded:,g} or more; {_MULTIPLY}"
         )
-        return (fault,)
+        return (Alarm.ROUND_LOTS.fault(fault),)
     if are_consolidated(exchanges) and _only_trades_are_round(sizes, trades["size"]):
         fault = (
             "the consolidated quotes of US stocks have whole round lots, but most of these sizes "
             f"are not multiples of {_ROUND_LOT_MIN}; {_MULTIPLY}, which is usually {_ROUND_LOT}"
         )
-        return (fault,)
+        return (Alarm.ROUND_LOTS.fault(fault),)
     return ()
 
 
@@ -143,15 +153,21 @@ def _share_of_multiples(sizes: Floats, step: int) -> float:
     return float(np.mean(np.rint(sizes / step) * step == sizes))
 
 
-def exchange_faults(exchanges: Collection[str]) -> tuple[str, ...]:
-    """Report trades without an exchange, or with several codes that the US tapes do not have."""
+def exchange_faults(quotes: Quotes, exchanges: Collection[str]) -> tuple[str, ...]:
+    """Report the trades of a US stock without an exchange, or with codes that the tapes lack.
+
+    The quotes of futures, options and crypto have no round lots, and their trades need no code.
+    """
+    sizes = quotes["bid_size"][:: 1 + len(quotes) // _SIZES_COMPARED]
+    if _share_of_multiples(sizes, _ROUND_LOT_MIN) < 1 / 2:
+        return ()
     if all(one.lower() in MISSING for one in exchanges):
         fault = (
             "the trades state no exchange, so trades away from the exchanges can fill your orders "
             f"and overstate the profit; add the column exchange with {FINRA} for those trades, or "
             f"if there are none, as in the data of one exchange, {_ONE_NAME}"
         )
-        return (fault,)
+        return (Alarm.UNMARKED_TRADES.fault(fault),)
     others = sorted(one for one in exchanges if not is_tape_code(one))
     if len(exchanges) < 2 or not others or FINRA in map(str.upper, exchanges):
         return ()
@@ -160,7 +176,7 @@ def exchange_faults(exchanges: Collection[str]) -> tuple[str, ...]:
         f"exchanges can fill your orders; give those trades the exchange {FINRA}, or if there "
         f"are none, {_ONE_NAME}"
     )
-    return (fault,)
+    return (Alarm.UNMARKED_TRADES.fault(fault),)
 
 
 def precision_faults(quotes: Quotes, trades: Changes) -> tuple[str, ...]:
@@ -174,7 +190,7 @@ def precision_faults(quotes: Quotes, trades: Changes) -> tuple[str, ...]:
         "only the quotes have times in whole seconds, so a strategy can see a quote before the "
         "trades that preceded it; give both tables times of the same precision"
     )
-    return (fault,)
+    return (Alarm.QUOTE_TIMES.fault(fault),)
 
 
 def price_faults(quotes: Quotes, trades: Changes, next_quotes: Integers) -> tuple[str, ...]:
@@ -199,7 +215,7 @@ def price_faults(quotes: Quotes, trades: Changes, next_quotes: Integers) -> tupl
             f"{share:.0%} of the trades that directly follow a quote are outside it, so check that "
             "both tables have the same clock, time zone and stock"
         )
-        return (fault,)
+        return (Alarm.SHIFTED_TRADES.fault(fault),)
     limits = np.where(is_first, _FAR, _FAR_IN_A_SWEEP) * prices + _FAR_SPREADS * (asks - bids)
     is_far = is_valid & (distances > limits)
     for rows in (is_first, is_valid):
@@ -209,5 +225,5 @@ def price_faults(quotes: Quotes, trades: Changes, next_quotes: Integers) -> tupl
                 f"{is_far.sum():,} trades are more than {_FAR:.1%} away from their quote, so check "
                 "that all trades are of the same stock"
             )
-            return (fault,)
+            return (Alarm.STRAY_TRADES.fault(fault),)
     return ()

@@ -15,6 +15,7 @@ import numpy as np
 from oms.replay.best_quotes import TradeSides
 from oms.replay.blocks import Blocks
 from oms.replay.converted import Converted
+from oms.replay.corrections import Corrections
 from oms.replay.disorder import delays_of, disorder_of, refuse_unsorted
 from oms.replay.instruments import OneSymbol, partitions_of
 from oms.replay.level_changes import CHANGE, Changes, Differences, in_order
@@ -41,7 +42,7 @@ from oms.replay.stated_quotes import SIDES, ends_second
 from oms.replay.table import NUMBER_END, Block, Floats, Table
 from oms.replay.time_span import TimeSpan
 from oms.replay.trade_checks import coverage_faults
-from oms.replay.us_stocks import FINRA, has_us_exchange
+from oms.replay.us_stocks import FINRA, has_us_exchange, may_be_us_stock
 
 COLUMNS: Final = ("bid_price", "bid_size", "ask_price", "ask_size")
 RENAME: Final = "name the columns of the quotes time, bid_price, bid_size, ask_price and ask_size"
@@ -71,6 +72,8 @@ def read_quotes(
     queue: str | None,
     bar: Bar,
     increments: Increments,
+    corrections: Corrections,
+    stated_zone: str,
 ) -> Converted:
     """Infer the orders of one instrument. Raises: SettingsError."""
     rows = OneSymbol(table, symbol, remedies={"exchange": _SEVERAL_EXCHANGES}, keeps_origins=True)
@@ -82,10 +85,15 @@ def read_quotes(
     check_identities(partitions_of(table.name), partitions_of(trades_table.name), table.name)
     if len(trade_rows.exchanges) == 1:
         check_identities(rows.identity, {"exchange": min(trade_rows.exchanges).lower()}, table.name)
-    faults = side_faults(quotes) + size_faults(quotes, listed, trade_rows.exchanges)
-    faults += mixing_faults(quotes, trade_rows.exchanges) + precision_faults(quotes, listed)
-    if len(listed):
-        faults += exchange_faults(trade_rows.exchanges)
+    corrections.correct_quotes(quotes)
+    corrections.correct_trades(listed, trades_table.name)
+    zone = table.time_zone if stated_zone == "UTC" else stated_zone
+    may_be_us = may_be_us_stock(trade_rows.exchanges, zone)
+    us_codes = trade_rows.exchanges if may_be_us else set()
+    faults = side_faults(quotes) + size_faults(quotes, listed, us_codes)
+    faults += mixing_faults(quotes, us_codes) + precision_faults(quotes, listed)
+    if len(listed) and may_be_us:
+        faults += exchange_faults(quotes, us_codes)
 
     delays_ns = delays_of(quotes["time_ns"])
     quotes["time_ns"] += delays_ns
@@ -112,12 +120,17 @@ def read_quotes(
         **rows.skipped("quotes"),
         **trade_rows.skipped("trades"),
     }
-    remarks = (*converted.remarks, *sides.remarks(), _SIZES)
+    round_lot = corrections.round_lot
+    sizes = (
+        f"the sizes of the quotes count round lots of {round_lot}" if round_lot else _SIZES
+    )
+    remarks = (*converted.remarks, *sides.remarks(), sizes)
     return msgspec.structs.replace(
         converted,
         symbol=rows.symbol,
         named=None if rows.symbol else rows.named or trade_rows.named,
-        is_us_stock=has_us_exchange(trade_rows.exchanges),
+        is_us_stock=has_us_exchange(us_codes),
+        has_market_zone="local_timestamp" in table.names,
         lasts_to_final_quote=True,
         disorder=disorder_of(delays_ns),
         remarks=remarks if trade_rows.off_exchange else (*remarks, _ALL_TRADES),

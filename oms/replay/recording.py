@@ -22,7 +22,7 @@ from oms.replay.converted import Converted
 from oms.replay.dating import count_from_midnight
 from oms.replay.frames import Frame
 from oms.replay.leftovers import take_out_leftovers
-from oms.replay.lobster import DOLLAR, NS, Kind, Messages
+from oms.replay.lobster import DOLLAR, EPOCH_S, NS, Kind, Messages
 from oms.replay.progress import Bar, no_bar
 from oms.replay.rescaling import in_finer_units, with_increments
 from oms.replay.scaling import INFERRED, Increments
@@ -196,8 +196,12 @@ def known_zone(time_zone: str | None) -> str:
 def _dated(recording: Recording, name: str, time_zone: str | None) -> Recording:
     """Find the start of the recorded day by its times or the file's name, and count from it."""
     time_zone = known_zone(time_zone or recording.time_zone)
+    has_times_of_day = int(recording.messages["time_ns"][0]) < EPOCH_S * NS
     midnight_ns = count_from_midnight(recording, name, time_zone)
-    return msgspec.structs.replace(recording, midnight_ns=midnight_ns, time_zone=time_zone)
+    return msgspec.structs.replace(
+        recording, midnight_ns=midnight_ns, time_zone=time_zone,
+        has_market_zone=recording.has_market_zone or has_times_of_day,
+    )  # fmt: skip
 
 
 def _highest_price(messages: Messages) -> int:

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from oms.bounds import ORDER_QTY_MAX, PRICE_MAX
 from oms.replay import scaling
+from oms.replay.alarms import Alarm
 from oms.replay.converted import Converted
 from oms.replay.lobster import DOLLAR, UNKNOWN_QUOTE, Kind, Messages
 from oms.replay.lots import Rounding, nearest_lots
@@ -115,7 +116,7 @@ def with_price_unit[Data: Converted](data: Data, units: Units | None, name: str)
         data,
         messages=data.messages[~is_skipped] if is_skipped.any() else data.messages,
         tick=data.tick and int(data.tick * ratio),
-        faults=data.faults + (fault,) * (off_tick > OFF_TICK_SHARE_MAX * orders),
+        faults=data.faults + (Alarm.TICK.fault(fault),) * (off_tick > OFF_TICK_SHARE_MAX * orders),
     ).with_skipped({OFF_TICK: off_tick, OFF_TICK_WITHOUT_SIDE: int(lacks_side.sum())})
     return _repriced(data, units)
 

@@ -9,6 +9,7 @@ from typing import Final
 
 import numpy as np
 
+from oms.replay.alarms import Alarm
 from oms.replay.disorder import moment_text
 from oms.replay.level_changes import Change
 from oms.replay.level_orders import Inferred, IntegerChanges
@@ -17,6 +18,7 @@ from oms.replay.packets import Integers
 
 TRADES_MIN: Final = 10
 MET_SHARE_MIN: Final = 0.05  # of the trades, or of their volume
+OFF_BOOK_RATIO_MAX: Final = 0.5  # of the skipped trades to the others
 GAP_MIN_NS: Final = 60 * NS
 GAP_SHARE_MIN: Final = 0.2  # of the updates
 MISSING_MIN: Final = 30  # trades that a gap would have at the rate of the remaining data
@@ -26,6 +28,12 @@ _TIMES_FOR_A_RATE: Final = 5
 def side_faults(changes: IntegerChanges, quotes: Quotes, inferred: Inferred) -> tuple[str, ...]:
     """Report trades that are on the wrong side of the book, or that do not meet it at all."""
     trades, met = inferred.trades, inferred.displayed_trades
+    if inferred.off_book >= max(TRADES_MIN, OFF_BOOK_RATIO_MAX * trades):
+        fault = (
+            f"{inferred.off_book:,} of {inferred.off_book + trades:,} trades pass levels that no "
+            "update then touches, so check the prices and times of the trades"
+        )
+        return (Alarm.SHIFTED_TRADES.fault(fault),)
     if trades < TRADES_MIN or 2 * met > trades:
         return ()
     few = f"only {met:,} of {trades:,} trades met displayed quantity"
@@ -37,9 +45,14 @@ def side_faults(changes: IntegerChanges, quotes: Quotes, inferred: Inferred) -> 
     leans = leans[(bids > 0) & (asks > 0)]
     wrong, right = int(np.count_nonzero(leans < 0)), int(np.count_nonzero(leans > 0))
     if wrong >= max(TRADES_MIN, 2 * right):
-        return (f"{few}, and their sides seem reversed: `side` must be that of the aggressor",)
+        fault = f"{few}, and their sides seem reversed: `side` must be that of the aggressor"
+        return (Alarm.REVERSED_TRADES.fault(fault),)
     if max(met / trades, inferred.displayed_volume / inferred.volume) < MET_SHARE_MIN:
-        return (f"{few}, so check the sides, prices and times of the trades",)
+        return (
+            Alarm.SHIFTED_TRADES.fault(
+                f"{few}, so check the sides, prices and times of the trades"
+            ),
+        )
     return ()
 
 
@@ -62,7 +75,7 @@ def coverage_faults(levels_ns: Integers, trades_ns: Integers) -> tuple[str, ...]
         f"there are no trades from {moment_text(start_ns)} to {moment_text(end_ns)}{zone}, during "
         f"{share:.0%} of the book's updates, so check that the trades are complete"
     )
-    return (fault,)
+    return (Alarm.MISSING_TRADES.fault(fault),)
 
 
 def _distinct(times_ns: Integers) -> Integers:

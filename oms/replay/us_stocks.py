@@ -8,6 +8,7 @@ _NAMES: Final = frozenset({
     "NYSE", "NASDAQ", "ARCA", "AMEX", "BATS", "EDGA", "EDGX", "IEX", "MEMX",
     "XNYS", "XNAS", "ARCX", "XASE", "IEXG",
 })  # fmt: skip
+_OTHER_REGIONS: Final = ("Africa/", "Asia/", "Australia/", "Europe/")
 # The other IDs in Databento's list of publishers stand for futures, options, indexes and Japan.
 _PUBLISHER_IDS: Final = frozenset(
     str(number)
@@ -25,6 +26,13 @@ def are_consolidated(exchanges: Collection[str]) -> bool:
     """Whether trades with these exchanges come from the consolidated tapes."""
     has_tape_codes = FINRA in map(str.upper, exchanges) or all(map(is_tape_code, exchanges))
     return len(exchanges) > 1 and has_tape_codes
+
+
+def may_be_us_stock(exchanges: Collection[str], time_zone: str) -> bool:
+    """Other markets also have letters as codes, and BATS. Their zones need a clearer sign."""
+    codes = {one.upper() for one in exchanges}
+    is_clear = bool(codes & (_NAMES - {"BATS"})) or (FINRA in codes and len(codes) > 1)
+    return is_clear or not time_zone.startswith(_OTHER_REGIONS)
 
 
 def has_us_exchange(exchanges: Collection[str]) -> bool:

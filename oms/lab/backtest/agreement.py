@@ -1,19 +1,15 @@
 """How well the replay of a recording, without any strategy, agrees with the file. Plain data."""
 
-import warnings
-from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Final
+
+from oms.replay.alarms import Alarm
 
 AGREEMENT_MIN: Final = 0.95  # of the executions, and of the seconds
 REJECTED_MAX: Final = 0.001  # of the recorded orders
 # Data without any visible execution is implausible if it has this many of either.
 IMPLAUSIBLE_HIDDEN_MIN: Final = 10
 IMPLAUSIBLE_ORDERS_MIN: Final = 10_000
-
-
-class ReplayWarning(UserWarning):
-    """The replay agrees poorly with the file, so the result of a backtest may be wrong."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,7 +31,7 @@ class Agreement:
         queue_model: How orders were inferred from price levels, or an empty string if the file has
             individual orders.
         notes: Other remarks about the file.
-        faults: The remarks that make results unreliable, such as one about unsorted times.
+        faults: The `problems` that were found in the data itself, such as unsorted times.
     """
 
     symbol: str
@@ -63,25 +59,29 @@ class Agreement:
 
     @property
     def problems(self) -> list[str]:
-        """The reasons why the agreement is poor. See also `is_confirmed`."""
+        """The signs that the data is wrong, each as `name: cause`. See also `is_confirmed`.
+
+        A day has only those whose names you have passed to `Market.day` with `accept`.
+        """
         found, rejected = list(self.faults), sum(self.rejected.values())
         if rejected > REJECTED_MAX * self.orders:
             reason = max(self.rejected, key=self.rejected.__getitem__)
-            found.append(
-                f"the venue rejects {rejected:,} of {self.orders:,} recorded orders, "
-                f"most with {reason}"
-            )
+            count = f"{rejected:,} of {self.orders:,} recorded orders"
+            text = f"the venue rejects {count}, most with {reason}"
+            found.append(Alarm.REJECTED_ORDERS.fault(text))
         if not self.executions and self.hidden >= IMPLAUSIBLE_HIDDEN_MIN:
-            found.append(f"none of {self.hidden:,} trades executes a displayed order")
+            text = f"none of {self.hidden:,} trades executes a displayed order"
+            found.append(Alarm.EXECUTIONS.fault(text))
         elif not self.executions and self.orders >= IMPLAUSIBLE_ORDERS_MIN:
-            found.append(f"none of {self.orders:,} orders is executed, so trades may be missing")
+            text = f"none of {self.orders:,} orders is executed, so trades may be missing"
+            found.append(Alarm.MISSING_TRADES.fault(text))
         if self.reproduced < AGREEMENT_MIN * self.executions:
-            found.append(
-                f"only {self.reproduced:,} of {self.executions:,} executions are reproduced"
-            )
+            text = f"only {self.reproduced:,} of {self.executions:,} executions are reproduced"
+            found.append(Alarm.EXECUTIONS.fault(text))
         if self.seconds_equal < AGREEMENT_MIN * self.seconds:
             share = self.seconds_equal / self.seconds
-            found.append(f"the best prices and sizes match in only {share:.1%} of the seconds")
+            text = f"the best prices and sizes match in only {share:.1%} of the seconds"
+            found.append(Alarm.BEST_PRICES.fault(text))
         return found
 
     def __str__(self) -> str:
@@ -94,7 +94,9 @@ class Agreement:
         lines += [f"  skipped {reason}: {count:,}" for reason, count in self.skipped.items()]
         lines += [f"  rejected with {reason}: {count:,}" for reason, count in self.rejected.items()]
         lines += [f"  {note}" for note in (self.queue_model, *self.notes) if note]
-        lines += [f"  {fault}" for fault in self.faults if fault not in self.notes]
+        lines += [
+            f"  {fault}" for fault in self.faults if fault.partition(": ")[2] not in self.notes
+        ]
         return "\n".join(lines)
 
     def _headline(self) -> str:
@@ -104,19 +106,3 @@ class Agreement:
             return f"without your orders, the replay reproduces {share} {executions}"
         compared = "only the best prices were" if self.seconds else "nothing was"
         return f"the replay is unconfirmed: the file has no {executions}, so {compared} compared"
-
-
-def poor_agreement(agreements: Iterable[Agreement]) -> list[str]:
-    """One sentence for each instrument whose replay agrees poorly with its file."""
-    return [
-        f"the replay of {one.symbol} agrees poorly with the file, so results are unreliable: "
-        + "; ".join(one.problems)
-        for one in agreements
-        if one.problems
-    ]
-
-
-def warn_if_poor(agreements: Iterable[Agreement], stacklevel: int) -> None:
-    """Issue a `ReplayWarning` for each of them. `stacklevel` counts from the caller."""
-    for text in poor_agreement(agreements):
-        warnings.warn(ReplayWarning(text), stacklevel=stacklevel + 1)

@@ -14,10 +14,12 @@ from oms.lab.backtest.compared_seconds import compared_seconds
 from oms.lab.backtest.day_venue import Listing
 from oms.lab.backtest.gaps import gaps_of
 from oms.lab.backtest.recorded_book import Counts
+from oms.lab.backtest.start import zone_faults
 from oms.lab.steps import AGGRESSOR, CONTINUED, EXECUTION, FORM_COUNT, ORDER, STEP, Steps
 from oms.lab.tape import MARK, Alone, Rows, best_of, events_of, fills_of, trades_of
 from oms.messages.enums import EventKind
 from oms.messages.reasons import RejectReason
+from oms.replay.alarms import Alarm
 from oms.replay.lobster import UNKNOWN_QUOTE, Kind
 from oms.replay.packets import Integers
 from oms.replay.progress import Bar, no_bar
@@ -69,8 +71,10 @@ def compare(
 
 
 def _faults(recorded: Recording) -> tuple[str, ...]:
-    disorder = [recorded.disorder.text()] if recorded.disorder.is_serious else []
-    return tuple(dict.fromkeys([*disorder, *recorded.faults]))
+    disorder = (
+        [Alarm.UNSORTED.fault(recorded.disorder.text())] if recorded.disorder.is_serious else []
+    )
+    return tuple(dict.fromkeys([*zone_faults(recorded), *disorder, *recorded.faults]))
 
 
 def _stated_samples(listing: Listing) -> tuple[Rows, Integers]:

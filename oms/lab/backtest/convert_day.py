@@ -25,7 +25,7 @@ from oms.lab.backtest.day_arguments import (
 from oms.lab.backtest.day_tape import tape_of
 from oms.lab.backtest.day_venue import Listing, list_instrument
 from oms.lab.backtest.prepared_day import PreparedDay, VenuePlan
-from oms.lab.backtest.start import shifted_hours
+from oms.lab.backtest.start import has_market_zone
 from oms.lab.backtest.timeline import timelines_of
 from oms.lab.venue import START_NS
 from oms.replay import recording, synthetic
@@ -39,7 +39,6 @@ from oms.replay.rescaling import with_increments
 SYMBOL: Final = "AAPL"  # for files without a symbol
 MADE_UP: Final = 20_000  # generated messages without a file
 BEFORE_NS: Final = NS  # the market opens so long before the first message
-_UTC_NAMES: Final = ("UTC", "Etc/UTC", "GMT", "Etc/GMT")
 
 Source = Path | str | Frame | None
 
@@ -63,9 +62,8 @@ def convert_day(
             zip(given, recordings.items(), strict=True), 1
         )
     ]
-    has_us_stock = any(one.is_us_stock or one.is_nasdaq for one in recordings.values())
-    is_utc_by_default = not time_zone and listings[0].recorded.time_zone in _UTC_NAMES
-    return _prepared(listings, bar, has_us_stock_in_utc=has_us_stock and is_utc_by_default)
+    knows_zone = bool(time_zone) or has_market_zone(list(recordings.values()))
+    return _prepared(listings, bar, knows_zone=knows_zone)
 
 
 def _read(
@@ -128,7 +126,9 @@ def _read_source(
         if given := [name for name, value in options._asdict().items() if value is not None]:
             raise invalid(f"{given[0]}= applies only to a file", "give a file, or omit it")
         zone = recording.known_zone(time_zone)
-        generated = Recording(synthetic.generate(seed, MADE_UP), time_zone=zone)
+        generated = Recording(
+            synthetic.generate(seed, MADE_UP), time_zone=zone, has_market_zone=True
+        )
         return [with_increments(generated, increments[0], "the generated day")]
     return recording.read_several(
         _data_of(source),
@@ -202,7 +202,7 @@ def _on_one_day(recordings: dict[str, Recording]) -> dict[str, Recording]:
     return dict(zip(found, scaled, strict=True))
 
 
-def _prepared(listings: list[Listing], bar: Bar, *, has_us_stock_in_utc: bool) -> PreparedDay:
+def _prepared(listings: list[Listing], bar: Bar, *, knows_zone: bool) -> PreparedDay:
     spans = [(one.recorded.midnight_ns, one.recorded.messages["time_ns"]) for one in listings]
     tape, counts = tape_of(listings, bar=bar)
     plan = VenuePlan(
@@ -221,6 +221,5 @@ def _prepared(listings: list[Listing], bar: Bar, *, has_us_stock_in_utc: bool) -
         alone=alone,
         agreements=agreements,
         timelines=timelines_of(tape, listings),
-        has_us_stock_in_utc=has_us_stock_in_utc,
-        shifted_hours=next(filter(None, (shifted_hours(one.recorded) for one in listings)), ""),
+        knows_zone=knows_zone,
     )

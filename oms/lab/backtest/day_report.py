@@ -10,11 +10,12 @@ import numpy as np
 
 from oms.bounds import EVENT_BYTES
 from oms.history.contract_values import CONTRACT_DECIMALS
-from oms.lab.backtest.agreement import Agreement, poor_agreement
+from oms.lab.backtest.agreement import Agreement
 from oms.lab.backtest.day_state import DayState
 from oms.lab.backtest.outcomes import Outcomes
 from oms.lab.backtest.terms import Terms
 from oms.lab.backtest.valuation import Ledger
+from oms.lab.backtest.wrong_data import accepted_alarms
 from oms.lab.tape import (
     Rows,
     best_of,
@@ -88,7 +89,7 @@ class Report(_WithRun):
             contract, money has at least 12 decimal places. `units.money` converts it.
         terms: For each instrument, the terms that were used, and which of them were inferred.
         start: The date, the time of day and the time zone at which the backtest started.
-        start_warnings: The reasons to doubt that `at` was read as you meant it.
+        start_warnings: The doubts about the time zone in a report that an earlier release stored.
     """
 
     symbol: str
@@ -161,7 +162,7 @@ class Report(_WithRun):
     def __str__(self) -> str:
         gave_way = self.units.quantity_text(self.gave_way)
         lines = [
-            *(f"WARNING: {text}." for text in poor_agreement(self.agreements)),
+            *(f"WARNING: {text}." for text in accepted_alarms(self.agreements)),
             *self._result_lines(),
             f"{gave_way} recorded shares were canceled because you took their fills",
             f"{self.not_traded:,} of {self.trades:,} recorded trades did not happen as recorded",
@@ -180,7 +181,7 @@ class Report(_WithRun):
     @property
     def warnings(self) -> tuple[str, ...]:
         """All warnings of the summary, with those about the file first."""
-        return (*poor_agreement(self.agreements), *self._own_warnings())
+        return (*accepted_alarms(self.agreements), *self._own_warnings())
 
     def __setstate__(self, values: Sequence[object]) -> None:
         """Unpickle a report. One from an earlier release lacks the last fields."""
@@ -238,7 +239,7 @@ def report_of(day: DayState, own_fills: Rows, outcomes: Outcomes) -> Report:
         trips=_trips(day, events, fills["account_id"]), positions=positions,
         midpoints=midpoints, fees=fees, agreements=undisturbed.agreements, units=units,
         terms=tuple(one.terms for one in day.contracts),
-        start=day.dated_text(undisturbed.start.time_ns), start_warnings=undisturbed.start.warnings,
+        start=day.dated_text(undisturbed.at_ns),
     )  # fmt: skip
 
 

@@ -14,9 +14,10 @@ from oms._core.engine import Tape
 from oms.lab.backtest.day_arguments import fee_bps, invalid
 from oms.lab.backtest.prepared_day import PreparedDay
 from oms.lab.backtest.read_log import read_log
-from oms.lab.backtest.start import Start, shift_warning, utc_warnings
+from oms.lab.backtest.start import refuse_ambiguous
 from oms.lab.backtest.terms import MONEY_TERMS, check_terms, terms_of
 from oms.lab.backtest.undisturbed import Undisturbed
+from oms.lab.backtest.wrong_data import accepted_names, refuse_wrong_data
 from oms.lab.past import moment_of
 from oms.lab.steps import forms_of
 from oms.lab.wire import read_latency
@@ -24,7 +25,7 @@ from oms.lab.wire import read_latency
 if TYPE_CHECKING:
     from oms.lab.backtest.recorded import RecordedDay
 
-OPENING_TERMS: Final = ("latency_ms", "at", *MONEY_TERMS)
+OPENING_TERMS: Final = ("latency_ms", "at", "accept", *MONEY_TERMS)
 
 Latency = float | tuple[float, float]
 
@@ -51,9 +52,10 @@ def open_as(
     latency_ms, at, money = checked_terms(terms)
     if isinstance(prepared, LogDay):
         fees = {f"{role}_bps": fee or None for role, fee in _fees(money).items()}
-        refuse_for_a_log(money | fees)
+        refuse_for_a_log(money | fees | {"accept": terms.get("accept") or None})
         day = read_log(kind, prepared.path, prepared.symbol, latency_ms, at)
     else:
+        refuse_wrong_data(prepared.agreements, accepted_names(terms.get("accept")))
         day = _open_recording(kind, prepared, latency_ms, at, money)
     day._origin = Origin(prepared, terms, _state_of(day))  # noqa: SLF001 - only this module uses it
     return day
@@ -69,10 +71,11 @@ def reopen(day: RecordedDay, **terms: object) -> RecordedDay:
 
 
 def checked_terms(terms: Mapping[str, object]) -> tuple[Latency, str | None, dict[str, object]]:
-    """The latency, the start time and the other terms. Raises: InvalidArgument, ValueError."""
+    """The latency, the start time and the money terms. Raises: InvalidArgument, ValueError."""
     money = dict(terms)
     latency_ms = cast("Latency", money.pop("latency_ms", 0.0))
     at = cast("str | None", money.pop("at", None))
+    accepted_names(money.pop("accept", None))
     read_latency(latency_ms)
     check_terms(money)
     return latency_ms, at, money
@@ -100,25 +103,22 @@ def _open_recording(
     venue, config = plan.open(_fees(money))
     tape = Tape(prepared.steps, b"", 1, forms=forms_of(len(plan.listed)))
     tape.last_ns = prepared.last_ns
-    moment_ns, warnings = prepared.first_ns, list[str]()
+    moment_ns = prepared.first_ns
     if at is not None:
+        if not prepared.knows_zone:
+            refuse_ambiguous(at, plan.time_zone)
         venue.tape = tape
         span = prepared.first_ns, prepared.last_ns
         moment_ns = moment_of(at, venue.directory.midnight_ns, span, recorded_in=plan.time_zone)
         if (seen_ns := moment_ns - read_latency(latency_ms).back_ns) > venue.now_ns:
             venue.wait(seen_ns - venue.now_ns)
         venue.now_ns = moment_ns  # The day sets its clock back by that delay.
-        if prepared.has_us_stock_in_utc:
-            warnings = utc_warnings(at, moment_ns)
-    # Without `at` or a zone, the results simply have the data's own clock.
-    if prepared.shifted_hours and (at is not None or not prepared.has_us_stock_in_utc):
-        warnings.append(shift_warning(prepared.shifted_hours))
     undisturbed = Undisturbed(
         alone=prepared.alone,
         instrument_id=1,
         start_ns=venue.engine.last_timestamp_ns,
         end_ns=prepared.last_ns,
-        start=Start(moment_ns, tuple(warnings)),
+        at_ns=moment_ns,
         agreements=prepared.agreements,
     )
     instruments = tuple(one.instrument for one in plan.listed)

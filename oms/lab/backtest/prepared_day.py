@@ -55,5 +55,4 @@ class PreparedDay(msgspec.Struct, frozen=True):
     alone: Alone
     agreements: tuple[Agreement, ...]
     timelines: dict[int, Timeline]
-    has_us_stock_in_utc: bool  # It is false if the user has chosen that zone.
-    shifted_hours: str  # See `start.shifted_hours`.
+    knows_zone: bool  # Whether the day's zone is that of the market, or the user has chosen it.

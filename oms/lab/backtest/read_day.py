@@ -5,7 +5,6 @@ the terms that do not affect the conversion.
 """
 
 import os
-import warnings
 from collections.abc import Mapping, Sequence
 from functools import partial
 from pathlib import Path
@@ -13,7 +12,6 @@ from typing import cast
 
 from oms.backup.kept import FILE as BACKUP_FILE
 from oms.datadir.folder import VENUE_FILE
-from oms.lab.backtest.agreement import warn_if_poor
 from oms.lab.backtest.convert_day import Source, convert_day
 from oms.lab.backtest.day_arguments import check_names, invalid, is_by_symbol
 from oms.lab.backtest.day_cache import cached_day
@@ -28,7 +26,6 @@ from oms.lab.backtest.open_day import (
 )
 from oms.lab.backtest.prepared_day import PreparedDay
 from oms.lab.backtest.recorded import RecordedDay
-from oms.lab.backtest.run_of import BacktestWarning
 from oms.lab.past import is_log
 from oms.lab.user_path import user_path
 from oms.replay.packed_file import refuse_parquet_directory
@@ -41,15 +38,11 @@ def read_day(source: Source | Mapping[str, Source], /, **options: object) -> Rec
         name: options.pop(name) for name in OPENING_TERMS if name in options
     }
     checked_terms(terms)  # A mistake is reported before a long conversion.
-    day = open_day(prepare_day(source, **options), **terms)
-    warn_if_poor(day.agreements, stacklevel=3)
-    for text in day.internals.undisturbed.start.warnings:
-        warnings.warn(text, BacktestWarning, stacklevel=3)
-    return day
+    return open_day(prepare_day(source, **options), **terms)
 
 
 def open_day(prepared: PreparedDay | LogDay, **terms: object) -> RecordedDay:
-    """Apply any of `OPENING_TERMS`, without issuing warnings."""
+    """Apply any of `OPENING_TERMS`. Raises: InvalidArgument, also if the data is wrong."""
     return open_as(RecordedDay, prepared, **terms)
 
 

@@ -11,7 +11,6 @@ from oms._core.engine import Tape
 from oms.config import VenueConfig
 from oms.lab.backtest.day_arguments import invalid
 from oms.lab.backtest.day_venue import DayInstrument
-from oms.lab.backtest.start import Start
 from oms.lab.backtest.terms import Terms
 from oms.lab.backtest.undisturbed import Undisturbed
 from oms.lab.lookup import number_of
@@ -49,7 +48,7 @@ def read_log(
     view = venue.directory.views.instruments[number - 1]
     name = view.symbol.strip("\0 ")
     instrument = DayInstrument(number, name, view.tick_size, view.quantity_scale)
-    undisturbed = Undisturbed(alone, number, venue.now_ns, alone.end_ns, Start(moment_ns))
+    undisturbed = Undisturbed(alone, number, venue.now_ns, alone.end_ns, moment_ns)
     start_ns = max(moment_ns, venue.now_ns + read_latency(latency_ms).back_ns)
     venue.lag(venue.now_ns - start_ns)  # The day sets its clock back again by that delay.
     units = Units(USUAL_DECIMALS - view.quantity_scale, view.quantity_scale)

@@ -21,7 +21,6 @@ from oms.client.prices import PriceUnits
 from oms.config import VenueConfig
 from oms.errors import CommandRejected, InvalidArgument
 from oms.lab.awake import awake
-from oms.lab.backtest.agreement import warn_if_poor
 from oms.lab.backtest.day_report import Report, attach_run, report_of
 from oms.lab.backtest.day_state import DayState
 from oms.lab.backtest.day_venue import DayInstrument
@@ -418,7 +417,6 @@ class RecordedDay(Market):
         return report
 
     def _report(self) -> Report:
-        warn_if_poor(self.agreements, stacklevel=3)
         with ReportingMemory():
             self._venue.check_log()
             fills = fills_in(own_events(self.internals))

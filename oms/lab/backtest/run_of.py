@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 
 from oms.admin.samples import GUEST
-from oms.lab.backtest.agreement import poor_agreement, warn_if_poor
 from oms.lab.backtest.day_report import Report, different_in, report_of, strategy_warnings
 from oms.lab.backtest.deferred_log import DeferredLog
 from oms.lab.backtest.doubtful_fills import fill_warnings
@@ -19,6 +18,7 @@ from oms.lab.backtest.outcomes import Outcomes
 from oms.lab.backtest.own_events import fills_in, orders_in, own_events
 from oms.lab.backtest.run import Run
 from oms.lab.backtest.runner import Record, StrategyFunction
+from oms.lab.backtest.wrong_data import accepted_alarms
 from oms.lab.performance import Nanoseconds, Performance, Priced, is_self_trade
 from oms.lab.tape import Rows
 from oms.messages.reasons import RejectReason
@@ -54,10 +54,9 @@ def run_of_record(
     run = Run(
         lambda: performance_of(record), day, None if log is None else report,
         warnings=warnings_of(record, trips), name=name, parameters=parameters, user=record.user,
-        start=state.dated_text(max(state.undisturbed.start.time_ns, record.start_ns)),
+        start=state.dated_text(max(state.undisturbed.at_ns, record.start_ns)),
     )  # fmt: skip
-    warn_if_poor(record.day.agreements, stacklevel=_CALLER)
-    for text in run.warnings[len(poor_agreement(record.day.agreements)) :]:
+    for text in run.warnings[len(accepted_alarms(record.day.agreements)) :]:
         warnings.warn(text, BacktestWarning, stacklevel=_CALLER)
     return run
 
@@ -125,8 +124,7 @@ def warnings_of(record: Record, trips: Sequence[str] = ()) -> tuple[str, ...]:
     different = different_in(day.internals)
     own = strategy_warnings(len(rejections), reason, trips, different)
     about_orders = order_warnings(day.internals, record.orders)
-    about_start = day.internals.undisturbed.start.warnings
-    return (*poor_agreement(day.agreements), *about_start, *own, *about_fills, *about_orders)
+    return (*accepted_alarms(day.agreements), *own, *about_fills, *about_orders)
 
 
 def priced_instruments(day: RecordedDay) -> tuple[Priced, ...]:

@@ -3,24 +3,23 @@
 from oms._core.engine import Tape
 from oms.lab.backtest.agreement import Agreement
 from oms.lab.backtest.midpoints import Midpoints, after_updates, midpoints_of
-from oms.lab.backtest.start import Start
 from oms.lab.tape import Alone, Rows, other_best_of
 
 
 class Undisturbed:
     """`alone` has the best prices of `instrument_id`, and the day is played from `start_ns`.
 
-    `start` is the start as the user sees it, which is later if no message has that exact time.
+    `at_ns` is the start as the user sees it, which is later if no message has that exact time.
     """
 
     def __init__(
         self, alone: Alone, instrument_id: int, start_ns: int, end_ns: int,
-        start: Start, agreements: tuple[Agreement, ...] = (),
+        at_ns: int, agreements: tuple[Agreement, ...] = (),
     ) -> None:  # fmt: skip
         self.alone = alone
         self.start_ns = start_ns
         self.end_ns = end_ns  # of the last recorded message
-        self.start = start
+        self.at_ns = at_ns
         self.agreements = agreements
         self._instrument_id = instrument_id
         self._midpoints: dict[int, Midpoints] = {}

@@ -25,6 +25,7 @@ from oms.lab.backtest.sweep_grid import Grid
 from oms.lab.backtest.sweep_rows import Outcome, play_run
 from oms.lab.backtest.user_modules import refusal
 from oms.lab.past import is_log
+from oms.replay.alarms import Alarm
 lazy from oms.lab.backtest.convert_day import Source
 
 
@@ -75,9 +76,12 @@ class Inspect:
         fingerprint = _fingerprint_of(self.conversion) if self.needs_fingerprint else ""
         if not self.needs_increments:
             return DayFacts(fingerprint)
+        prepared = _prepared(shared.call, self.conversion, fingerprint)
+        # The terms of each run decide which alarms it accepts.
+        day = open_day(prepared, accept=None if isinstance(prepared, LogDay) else list(Alarm))
         increments = tuple(
             Increment(one.symbol, name, str(getattr(one, name)), name in one.inferred)
-            for one in open_day(_prepared(shared.call, self.conversion, fingerprint)).terms
+            for one in day.terms
             for name in ("tick", "lot")
         )
         return DayFacts(fingerprint, increments)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from oms.lab import Agreement, Market, ReplayWarning
+from oms.lab import Agreement, Market
 from oms.lab.backtest import comparison
 from oms.lab.steps import STEP
 

@@ -7,7 +7,7 @@ import numpy as np
 import pytest
 
 from oms.config import SettingsError
-from oms.lab import BacktestWarning, Market, ReplayWarning
+from oms.lab import BacktestWarning, Market
 from oms.replay import csv_source, databento, databento_levels
 from oms.replay.databento_gaps import FlaggedGaps
 from oms.replay.lobster import Kind

@@ -14,7 +14,7 @@ import polars as pl
 import pytest
 
 from oms.errors import InvalidArgument
-from oms.lab import Market, ReplayWarning
+from oms.lab import Market
 from tests.support.seeds import seed_of_this_run
 from tests.unit.lab.small_days import BOOK, END, lobster, until
 
@@ -86,7 +86,6 @@ def test_an_unsorted_databento_file_is_replayed_with_a_warning(tmp_path):
         Market.day(tmp_path / "mbo.csv")
 
 
-@pytest.mark.filterwarnings("ignore::oms.lab.ReplayWarning")
 @pytest.mark.parametrize(
     ("back_s", "others", "is_fault"), [(0.0005, 1, False), (0.5, 1, True), (0.5, 200, False)]
 )

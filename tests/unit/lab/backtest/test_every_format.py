@@ -229,7 +229,6 @@ def test_a_repeated_snapshot_changes_no_level_and_no_fill(form, instrument):
 
 @each(CONVERSIONS)
 @pytest.mark.parametrize("later", ["finer", "larger"])
-@pytest.mark.filterwarnings("ignore::oms.lab.ReplayWarning")  # A finer price is not on a tick.
 def test_later_rows_change_no_earlier_fill(form, instrument, later):
     market = GeneratedMarket(instrument, SEED, TURNS)
     ask, tick, lot = market.events[-1].levels(SELL)[0][0], instrument.tick, instrument.lot

@@ -8,7 +8,7 @@ import pandas as pd
 import pytest
 
 from oms.config import SettingsError
-from oms.lab import Market, ReplayWarning
+from oms.lab import Market
 from oms.lab.search.search import untested
 from tests.unit.lab.small_days import BOOK, END, databento, levels, lobster, until
 from tests.unit.replay import recordings
@@ -62,7 +62,6 @@ def test_the_best_price_moves_when_the_strategy_takes_it(tmp_path):
         ("4,77,100,1000000,1", "BUY", "100.00", 0),
     ],
 )
-@pytest.mark.filterwarnings("ignore::oms.lab.ReplayWarning")
 def test_no_execution_passes_a_better_price(tmp_path, execution, side, price, filled):
     day = lobster(tmp_path, f"{BOOK}34210,{execution}\n{END}")
     client = day.client()

@@ -3,11 +3,11 @@
 import pytest
 
 from oms.errors import InvalidArgument
-from oms.lab import Market, ReplayWarning
+from oms.lab import Market
 from tests.unit.lab.level_days import BOOK, END, buy, level_day, table
 
 pytestmark = pytest.mark.filterwarnings(
-    "ignore::oms.lab.ReplayWarning", "ignore::oms.lab.BacktestWarning"
+    "ignore::oms.lab.BacktestWarning"
 )
 SHARES = {"tick": "0.01", "lot": 1}
 COINS = {"tick": "0.1", "lot": "0.001"}

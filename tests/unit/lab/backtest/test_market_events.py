@@ -11,7 +11,6 @@ from oms.lab import Market
 from tests.unit.lab.level_days import BOOK, END, START_S, buy, level_day, table
 
 pytestmark = [
-    pytest.mark.filterwarnings("ignore::oms.lab.ReplayWarning"),
     pytest.mark.filterwarnings("ignore::oms.lab.BacktestWarning"),
 ]
 

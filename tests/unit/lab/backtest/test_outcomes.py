@@ -15,7 +15,6 @@ from tests.unit.lab.level_days import BOOK, level_day
 from tests.unit.lab.strategy_days import at_random, lobster_file, random_flow
 
 pytestmark = [
-    pytest.mark.filterwarnings("ignore::oms.lab.ReplayWarning"),
     pytest.mark.filterwarnings("ignore::oms.lab.BacktestWarning"),
 ]
 

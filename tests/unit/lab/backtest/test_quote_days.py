@@ -11,7 +11,7 @@ from oms.replay import databento_levels, quote_tables
 from tests.unit.replay import dbn_files
 
 pytestmark = pytest.mark.filterwarnings(
-    "ignore::oms.lab.BacktestWarning", "ignore::oms.lab.ReplayWarning"
+    "ignore::oms.lab.BacktestWarning"
 )
 USUAL = (99.99, 200, 100.01, 200)
 STEADY = [(second, *USUAL) for second in range(30)]

@@ -17,7 +17,7 @@ from oms.replay import frames
 from tests.unit.replay import dbn_files
 
 pytestmark = pytest.mark.filterwarnings(
-    "ignore::oms.lab.BacktestWarning", "ignore::oms.lab.ReplayWarning"
+    "ignore::oms.lab.BacktestWarning"
 )
 NEW_YORK = "America/New_York"
 START = pd.Timestamp("2024-05-01 10:00", tz=NEW_YORK)

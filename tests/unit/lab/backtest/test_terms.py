@@ -17,7 +17,6 @@ from oms.lab.gym import ExecutionEnv
 from tests.support.sweep_days import load, rows_of, take, two_days
 from tests.unit.lab.level_days import BOOK, END, START_S, buy, level_day, table
 
-pytestmark = pytest.mark.filterwarnings("ignore::oms.lab.ReplayWarning")
 TICK, SECONDS = Fraction(1, 4), 40
 FINE = [(0, "bid", 1.00001, 3.001), (0, "ask", 1.00002, 3), (9, "bid", 1.0, 1)]
 BPS = {"maker_bps": "-0.217", "taker_bps": "3.333"}
