@@ -6,6 +6,7 @@ from typing import Final
 from oms.replay.alarms import Alarm
 
 AGREEMENT_MIN: Final = 0.95  # of the executions, and of the seconds
+MISSED_MIN: Final = 10  # A short file can have a few executions of orders that precede it.
 REJECTED_MAX: Final = 0.001  # of the recorded orders
 # Data without any visible execution is implausible if it has this many of either.
 IMPLAUSIBLE_HIDDEN_MIN: Final = 10
@@ -75,7 +76,8 @@ class Agreement:
         elif not self.executions and self.orders >= IMPLAUSIBLE_ORDERS_MIN:
             text = f"none of {self.orders:,} orders is executed, so trades may be missing"
             found.append(Alarm.MISSING_TRADES.fault(text))
-        if self.reproduced < AGREEMENT_MIN * self.executions:
+        missed = self.executions - self.reproduced
+        if missed >= MISSED_MIN and self.reproduced < AGREEMENT_MIN * self.executions:
             text = f"only {self.reproduced:,} of {self.executions:,} executions are reproduced"
             found.append(Alarm.EXECUTIONS.fault(text))
         if self.seconds_equal < AGREEMENT_MIN * self.seconds:
@@ -94,9 +96,7 @@ class Agreement:
         lines += [f"  skipped {reason}: {count:,}" for reason, count in self.skipped.items()]
         lines += [f"  rejected with {reason}: {count:,}" for reason, count in self.rejected.items()]
         lines += [f"  {note}" for note in (self.queue_model, *self.notes) if note]
-        lines += [
-            f"  {fault}" for fault in self.faults if fault.partition(": ")[2] not in self.notes
-        ]
+        lines += [f"  {one}" for one in self.faults if not one.endswith(self.notes)]
         return "\n".join(lines)
 
     def _headline(self) -> str:

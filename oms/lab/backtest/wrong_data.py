@@ -12,7 +12,7 @@ _COMPLETE: Final = "use the complete data of one instrument, in its original ord
 # The cause of any other alarm states how to correct the data.
 _CORRECTIONS: Final[dict[str, str]] = {
     Alarm.BEST_PRICES: _COMPLETE,
-    Alarm.EXECUTIONS: _COMPLETE,
+    Alarm.EXECUTIONS: f"{_COMPLETE}, and orderbook= with a LOBSTER file",
     Alarm.FLAGGED_GAP: "use data that ends before the gap, or begins with a snapshot after it",
     Alarm.LOT: "give a smaller lot=",
     Alarm.MISSING_TIMES: "export the data with the ts_event of every record",

@@ -2,6 +2,8 @@
 
 import pytest
 
+from tests.unit.lab.alarms import accepted
+from oms.errors import InvalidArgument
 from oms.lab import Agreement, Market
 from oms.lab.backtest import comparison
 from oms.lab.steps import STEP
@@ -42,11 +44,14 @@ def test_busy_data_without_a_visible_execution_agrees_poorly(name, limit):
     assert not Agreement("A", executions=1, reproduced=1, **{name: limit}).problems
 
 
-def test_trades_with_the_resting_side_have_a_warning():
+def test_trades_with_the_resting_side_are_rejected_until_they_are_reversed():
     falls = [(second, "bid", 100.0, 500 - 3 * second) for second in range(1, 100)]
-    with pytest.warns(ReplayWarning, match="trades"):
-        agreement = agreement_of(BOOK + falls, [(time, "buy", 100.0, 3) for time, *_ in falls])
-    assert not agreement.is_confirmed
+    trades = [(time, "buy", 100.0, 3) for time, *_ in falls]
+    with pytest.raises(InvalidArgument, match=r"(?s)reversed_trades: .*reverse_trades=True"):
+        agreement_of(BOOK + falls, trades)
+    agreement = agreement_of(BOOK + falls, trades, reverse_trades=True)
+    assert agreement.is_confirmed
+    assert agreement.reproduced == 99
 
 
 def test_the_seconds_in_a_gap_of_the_feed_are_not_compared():
@@ -61,7 +66,9 @@ def test_exactly_the_seconds_that_differ_are_counted(monkeypatch, block_steps):
     """The venue rejects the bid that is best in the seconds 3 to 6, because of the tick."""
     monkeypatch.setattr(comparison, "BLOCK_BYTES", block_steps * STEP.itemsize)
     levels = [*BOOK, (3, "bid", 100.5, 5), (7, "bid", 100.5, 0), (9, "ask", 101.0, 490)]
-    with pytest.warns(ReplayWarning, match="60.0% of the seconds"):
-        agreement = agreement_of(levels, [(9, "buy", 101.0, 10)], tick="1")
+    agreement = accepted(
+        agreement_of, levels, [(9, "buy", 101.0, 10)], tick="1",
+        accept=["best_prices", "rejected_orders"], cause="60.0% of the seconds",
+    )  # fmt: skip
     assert (agreement.seconds_equal, agreement.seconds) == (6, 10)
     assert (agreement.reproduced, agreement.orders, sum(agreement.rejected.values())) == (1, 4, 1)

@@ -4,9 +4,12 @@ import random
 import warnings
 
 import numpy as np
+import warnings
 import pytest
 
 from oms.config import SettingsError
+from tests.unit.lab.alarms import accepted
+from oms.errors import InvalidArgument
 from oms.lab import BacktestWarning, Market
 from oms.replay import csv_source, databento, databento_levels
 from oms.replay.databento_gaps import FlaggedGaps
@@ -44,9 +47,8 @@ def _blocks(request, monkeypatch):
     monkeypatch.setattr(databento_levels, "BLOCK", request.param)
 
 
-def unconfirmed_day(path, cause, **options):
-    with pytest.warns(ReplayWarning, match=cause):
-        day = Market.day(path, **options)
+def unconfirmed_day(path, name, cause, **options):
+    day = accepted(Market.day, path, accept=name, cause=cause, **options)
     assert day.agreements[0].reproduced == day.agreements[0].executions > 0
     assert not day.agreements[0].is_confirmed
     return day
@@ -59,7 +61,7 @@ def warnings_of_purchase(day, second):
         s.step(seconds=second)
         s.buy(None, 1)
 
-    with pytest.warns((ReplayWarning, BacktestWarning)):
+    with warnings.catch_warnings(action="ignore", category=BacktestWarning):
         run = day.backtest(buy)
     assert run.summary.fills == 1
     return run.warnings
@@ -112,10 +114,11 @@ UNRESOLVED_TRADES = {
 
 
 @pytest.mark.parametrize("case", UNRESOLVED_TRADES)
-def test_an_unresolved_trade_has_a_warning(tmp_path, case):
+def test_an_unresolved_trade_is_rejected(tmp_path, case):
     records = [*book(0), *(order(*one) for one in UNRESOLVED_TRADES[case])]
     cause = "cannot be determined: 1, first at 2024-03-14 12:00:05"
-    (text,) = warnings_of_purchase(unconfirmed_day(dbn_file(tmp_path, records), cause), 2)
+    day = unconfirmed_day(dbn_file(tmp_path, records), "unresolved_trades", cause)
+    (text,) = warnings_of_purchase(day, 2)
     assert cause in text
 
 
@@ -134,10 +137,9 @@ def purchases(seconds, actions="TFC"):
     ],
     ids=["no trades", "some trades", "no fills"],
 )
-def test_data_without_its_trades_or_fills_has_a_warning(tmp_path, records, cause):
-    with pytest.warns(ReplayWarning, match=cause):
-        day = Market.day(dbn_file(tmp_path, [*book(0)[:3], *records]))
-    assert not day.agreements[0].is_confirmed
+def test_data_without_its_trades_or_fills_is_rejected(tmp_path, records, cause):
+    with pytest.raises(InvalidArgument, match=cause):
+        Market.day(dbn_file(tmp_path, [*book(0)[:3], *records]))
 
 
 @pytest.mark.usefixtures("_blocks")
@@ -166,7 +168,7 @@ def test_a_fill_that_follows_its_trade_may_have_a_later_time(tmp_path):
 def test_a_fill_between_a_flagged_gap_and_the_next_snapshot_has_a_warning(tmp_path, book_at):
     flagged, later = book_at(4, flags=GAP)[-1], book_at(6)[-1]
     path = dbn_file(tmp_path, [*book_at(0), flagged, later, *book_at(10)])
-    day = unconfirmed_day(path, "F_MAYBE_BAD_BOOK.*after 2024-03-14 12:00:01")
+    day = unconfirmed_day(path, "flagged_gap", "F_MAYBE_BAD_BOOK.*after 2024-03-14 12:00:01")
     for second, is_doubtful in ((0.5, False), (3, True), (9, True), (10.5, False)):
         about_file, *about_fill = warnings_of_purchase(day, second)
         assert "flagged a gap" in about_file
@@ -177,7 +179,7 @@ def test_a_fill_between_a_flagged_gap_and_the_next_snapshot_has_a_warning(tmp_pa
 
 def test_a_cached_day_keeps_its_flagged_gap(tmp_path):
     path = dbn_file(tmp_path, [*book(0), order(5, "N", flags=GAP), order(6, "C", "B", 100, 1, 1)])
-    days = [unconfirmed_day(path, "flagged a gap", cache=tmp_path / "cache") for _ in range(2)]
+    days = [unconfirmed_day(path, "flagged_gap", "flagged a gap", cache=tmp_path / "cache") for _ in range(2)]
     converted, cached = (warnings_of_purchase(day, 5) for day in days)
     assert cached == converted
     assert len(cached) == 2
@@ -230,8 +232,8 @@ def test_the_gaps_equal_those_of_a_naive_model(seed):
     assert gaps.bounds()["time_ns"].tolist() == expected
 
 
-def test_a_file_without_a_snapshot_has_a_warning(tmp_path):
-    day = unconfirmed_day(dbn_file(tmp_path, book(0)[1:]), "without a snapshot")
+def test_a_file_without_a_snapshot_is_rejected(tmp_path):
+    day = unconfirmed_day(dbn_file(tmp_path, book(0)[1:]), "no_snapshot", "without a snapshot")
     (text,) = warnings_of_purchase(day, 0.5)
     assert "older orders are missing; request the data from 00:00 UTC" in text
 
@@ -249,7 +251,7 @@ def test_the_warning_about_a_snapshot_names_the_missing_flags(tmp_path):
 def test_a_fill_before_a_later_snapshot_has_a_warning(tmp_path):
     snapshot = [one | {"flags": SNAPSHOT} for one in book(-60)[:3]]
     path = dbn_file(tmp_path, [*book(0)[1:], *snapshot, *book(9)[3:]])
-    day = unconfirmed_day(path, "missing until 2024-03-14 12:00:10")
+    day = unconfirmed_day(path, "no_snapshot", "missing until 2024-03-14 12:00:10")
     assert "before the first snapshot of XYZ at 12:00:10" in warnings_of_purchase(day, 9)[1]
     assert len(warnings_of_purchase(day, 10.5)) == 1
 

@@ -14,6 +14,7 @@ import polars as pl
 import pytest
 
 from oms.errors import InvalidArgument
+from tests.unit.lab.alarms import accepted
 from oms.lab import Market
 from tests.support.seeds import seed_of_this_run
 from tests.unit.lab.small_days import BOOK, END, lobster, until
@@ -68,21 +69,19 @@ def test_unsorted_tables_are_rejected(tmp_path):
     assert "the updates are not in order" in refusal(backward, trades=SALE)
 
 
-def test_an_unsorted_lobster_file_is_replayed_with_a_warning(tmp_path):
+def test_an_unsorted_lobster_file_is_rejected(tmp_path):
     lines = "34210,1,3,1,1000100,1\n34202,1,4,1,1000200,1\n34203,1,5,1,1000300,1\n"
     said = "go backward: 2; these messages are delayed by up to 8 s"
-    with pytest.warns(ReplayWarning, match=said):
-        day = lobster(tmp_path, BOOK + lines + END)
-    with warnings.catch_warnings(action="ignore"):
-        assert said in str(day.backtest(lambda _s: None))
+    day = accepted(lobster, tmp_path, BOOK + lines + END, accept="unsorted", cause=said)
+    assert said in str(day.backtest(lambda _s: None))
 
 
-def test_an_unsorted_databento_file_is_replayed_with_a_warning(tmp_path):
+def test_an_unsorted_databento_file_is_rejected(tmp_path):
     rows = [f"2024-01-02T14:30:0{second}Z,A,B,100.00,1,{second}" for second in (1, 9, 5)]
     (tmp_path / "mbo.csv").write_text(
         "\n".join(["ts_event,action,side,price,size,order_id", *rows])
     )
-    with pytest.warns(ReplayWarning, match="go backward: 1; .* up to 4 s"):
+    with pytest.raises(InvalidArgument, match="go backward: 1; .* up to 4 s"):
         Market.day(tmp_path / "mbo.csv")
 
 
@@ -93,8 +92,8 @@ def test_small_inversions_are_a_fault_only_if_they_are_frequent(back_s, others, 
     times = [*[2] * others, 2 - back_s]
     of_orders = orders(*[(time, "new", 100 + n, "buy", 99.0, 1) for n, time in enumerate(times)])
     rows = [(time, "bid", 100.0, 1 + n) for n, time in enumerate([0, *times, 9])]
-    for day in (Market.day(of_orders), Market.day(levels(*rows), trades=SALE)):
-        (agreement,) = day.agreements
+    for source, trades in (of_orders, None), (levels(*rows), SALE):
+        (agreement,) = Market.day(source, trades=trades, accept="unsorted").agreements
         assert f"go backward: 1; these messages are delayed by up to {back_s} s" in str(agreement)
         assert bool(agreement.problems) == is_fault
 
@@ -145,7 +144,8 @@ def test_a_fixed_offset_is_the_zone_of_the_day(tmp_path, minutes, form):
         "datetimes": frame.to_dict("list"),
         "file": tmp_path / "orders.csv",
     }[form]
-    run = Market.day(source, at="10:00:05").backtest(lambda s: s.buy(None, 1))
+    at = "10:00:05" if minutes else "10:00:05+00:00"
+    run = Market.day(source, at=at).backtest(lambda s: s.buy(None, 1))
     for times in (run.fills.to_pandas()["time"], run.fills.to_polars()["time"]):
         assert (f"{times[0]:%H:%M:%S}", times[0].utcoffset()) == ("10:00:05", offset)
 
@@ -197,7 +197,7 @@ def test_a_fee_may_have_the_error_of_a_float(fee):
 
 def test_the_latency_may_be_a_list():
     def fill_time(latency_ms):
-        run = Market.day(orders(), latency_ms=latency_ms, at="10:00:05").backtest(
+        run = Market.day(orders(), latency_ms=latency_ms, at="10:00:05+00:00").backtest(
             lambda s: s.buy(None, 1)
         )
         return run.fills.to_pandas()["time"][0]
@@ -217,7 +217,7 @@ def test_the_latency_may_be_a_list():
     ],
 )
 def test_an_invalid_start_does_not_mention_a_log(at, said):
-    text = refusal(orders(), at=at)
+    text = refusal(orders(), at=at, time_zone="UTC")
     assert said in text
     assert "log" not in text
 
@@ -239,7 +239,7 @@ def test_a_table_of_orders_can_be_a_csv_file(tmp_path):
 
 def test_rejected_aggressors_are_among_the_orders(tmp_path):
     lines = "34200,1,1,100,1000100,1\n" + "34201,4,1,10,1000100,1\n" * 5
-    with pytest.warns(ReplayWarning, match="rejects 6 of 6 recorded orders"):
+    with pytest.raises(InvalidArgument, match="rejects 6 of 6 recorded orders"):
         lobster(tmp_path, lines, tick="0.05")
 
 

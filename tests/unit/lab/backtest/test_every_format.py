@@ -241,6 +241,7 @@ def test_later_rows_change_no_earlier_fill(form, instrument, later):
     else:
         market.enter(SELL, ask, 100_000_000 * lot)
         market.enter(SELL, 10 * ask, lot)
-    day = load(form, market.events, **stated(instrument))
+    contradictions = ["tick", "rejected_orders", "lot"] if later == "finer" else None
+    day = load(form, market.events, accept=contradictions, **stated(instrument))
     assert day.units == load(form, events_of(instrument), **stated(instrument)).units
     assert fills_in(day) == expected_fills(form.shows, instrument)

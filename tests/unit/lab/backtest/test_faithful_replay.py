@@ -8,6 +8,7 @@ import pandas as pd
 import pytest
 
 from oms.config import SettingsError
+from tests.unit.lab.alarms import accepted
 from oms.lab import Market
 from oms.lab.search.search import untested
 from tests.unit.lab.small_days import BOOK, END, databento, levels, lobster, until
@@ -248,21 +249,20 @@ def test_a_coarser_tick_is_derived_and_enforced(tmp_path):
     assert [order.is_open for order in orders] == [False, True]
 
 
-def test_rejected_recorded_orders_are_a_warning(tmp_path):
-    with pytest.warns(ReplayWarning, match="rejects 1 of 3 recorded orders") as caught:
-        day = lobster(tmp_path, BOOK + END, tick="0.25")
-    assert caught[0].filename.endswith("small_days.py")
-    with pytest.warns(ReplayWarning):
-        report = day.report()
-    assert str(report).startswith("WARNING: the replay of TEST agrees poorly with the file")
+def test_rejected_recorded_orders_are_an_alarm(tmp_path):
+    cause = "rejected_orders: the venue rejects 1 of 3 recorded orders"
+    day = accepted(lobster, tmp_path, BOOK + END, tick="0.25", accept="rejected_orders", cause=cause)
+    report = day.report()
+    assert str(report).startswith(f"WARNING: the data of TEST has the accepted alarm {cause}")
     assert len(report.warnings) == 1
 
 
-def test_executions_that_are_not_reproduced_are_a_warning(tmp_path):
-    lines = BOOK + "34201,4,1,10,1000000,1\n34202,4,77,10,1000000,1\n" + END
-    with pytest.warns(ReplayWarning, match="only 1 of 2 executions are reproduced"):
-        day = lobster(tmp_path, lines)
-    assert day.agreements[0].skipped == {"executions of orders that the file never enters": 1}
+def test_ten_executions_that_are_not_reproduced_are_an_alarm(tmp_path):
+    lines, unknown = BOOK + "34201,4,1,10,1000000,1\n", "34202,4,77,10,1000000,1\n"
+    (agreement,) = lobster(tmp_path, lines + unknown * 9 + END).agreements
+    assert agreement.skipped == {"executions of orders that the file never enters": 9}
+    with pytest.raises(SettingsError, match="only 1 of 11 executions are reproduced"):
+        lobster(tmp_path, lines + unknown * 10 + END)
 
 
 @pytest.mark.parametrize(

@@ -76,7 +76,7 @@ def test_a_passed_order_is_stale_only_if_it_was_out_of_view(tmp_path, levels, ah
 @pytest.mark.parametrize("price", [100.0, 100.05, 100.012345678912])
 def test_a_finer_price_changes_no_fee_and_no_order_of_a_client(price):
     rows = [*BOOK, END, (9, "bid", round(price - 2, 3), 1)]
-    day = level_day(rows, [(8, "sell", price, 1)], taker_bps="3.333", **COINS)
+    day = level_day(rows, [(8, "sell", price, 1)], taker_bps="3.333", accept="tick", **COINS)
     assert day.backtest(buy).summary.fees == 0.0004  # 1.001 * 0.0003333, rounded up
     before, client = day.account().cash, day.client()
     client.sleep(2)
@@ -97,7 +97,7 @@ def test_a_trade_between_two_ticks_fills_only_a_better_order(side, ticks, filled
 
 def test_prices_that_contradict_the_tick_are_reported():
     rows = [(0, "bid", 100.01, 5), (0, "ask", 100.02, 5)]
-    with pytest.warns(ReplayWarning, match="2 of 3 orders have a price that is not a multiple"):
+    with pytest.raises(InvalidArgument, match="2 of 3 orders have a price that is not a multiple"):
         level_day([*rows, END], **COINS)
     with pytest.raises(InvalidArgument, match="state a smaller tick"):
         level_day(rows, **COINS)
@@ -106,7 +106,7 @@ def test_prices_that_contradict_the_tick_are_reported():
 def test_another_instrument_never_silently_changes_the_quantity_of_a_client():
     def day(**terms):
         books = {"A": table([*BOOK, END]), "B": table([*BOOK, (9, "bid", 99.0, 1.001)])}
-        return Market.day(books, trades=table([]), at="10:00:01", **terms)
+        return Market.day(books, trades=table([]), at="10:00:01+00:00", **terms)
 
     def enter(client):
         client.enter("A", "BUY", "10", "100.10")

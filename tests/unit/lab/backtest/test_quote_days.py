@@ -1,13 +1,16 @@
 """Backtests on best quotes with trades: tables, the frames of alpaca-py, and Databento's mbp-1."""
 
+import math
 import random
+from contextlib import nullcontext
 
 import pandas as pd
 import pytest
 
 from oms.errors import InvalidArgument
-from oms.lab import Market
+from oms.lab import Market, sweep
 from oms.replay import databento_levels, quote_tables
+from oms.replay.level_conversion import OFF_BOOK
 from tests.unit.replay import dbn_files
 
 pytestmark = pytest.mark.filterwarnings(
@@ -45,7 +48,7 @@ def mbp_1(quotes, trades):
     return records
 
 
-def load(form, folder, quotes, trades):
+def load(form, folder, quotes, trades, **options):
     if form == "dbn":
         return Market.day(dbn_files.dbn_file(folder, mbp_1(quotes, trades)), tick="0.01")
     if form == "mbp-1 csv":
@@ -58,7 +61,7 @@ def load(form, folder, quotes, trades):
         quotes.to_csv(folder / "quotes.csv")
         trades.to_csv(folder / "trades.csv")
         quotes, trades = folder / "quotes.csv", folder / "trades.csv"
-    return Market.day(quotes, trades=trades, tick="0.01")
+    return Market.day(quotes, trades=trades, tick="0.01", **options)
 
 
 def join(s):
@@ -83,7 +86,8 @@ def test_the_book_shows_every_quote_that_is_not_locked_or_crossed(form, tmp_path
             quotes.append((second, *sides[0], *sides[1]))
         if draw.random() < 0.5:
             trades.append((second - draw.choice([0, 0.2]), draw.randint(9_996, 10_005) / 100, 70))
-    s = load(form, tmp_path, quotes, trades).strategy()
+    unrelated = ["quote_times", "shifted_trades"]  # The trades are drawn without the quotes.
+    s = load(form, tmp_path, quotes, trades, accept=unrelated).strategy()
     for second, bid, bid_size, ask, ask_size in {row[0]: row for row in quotes}.values():
         s.step(ns=dbn_files.at(second + 0.5) - s.time_ns)
         if not 0 < ask <= bid:
@@ -172,8 +176,9 @@ def test_trades_away_from_the_exchanges_are_skipped_and_counted():
     assert day.agreements[0].skipped == {"trades away from the exchanges (exchange D)": 1}
     assert "every trade counts" not in str(day.agreements[0])
     for unmarked in (trades.drop(columns="exchange"), trades.assign(exchange=[10, 12, 4])):
-        day = Market.day(quotes, trades=unmarked)
-        assert day.backtest(join).summary.position == 100
+        day = Market.day(quotes, trades=unmarked, accept="unmarked_trades")
+        assert day.backtest(join).summary.position == 30
+        assert day.agreements[0].skipped == {OFF_BOOK: 1}
         assert "every trade counts" in str(day.agreements[0])
 
 
@@ -185,11 +190,11 @@ def test_trades_away_from_the_exchanges_are_skipped_and_counted():
         ({"bid_size": [200, 0] * 15, "ask_size": [0, 200] * 15}, "both sides"),
     ],
 )
-def test_quotes_with_another_meaning_have_a_warning(columns, problem):
+def test_quotes_with_another_meaning_are_rejected(columns, problem):
     quotes, trades = frames(STEADY, [(second, 99.99, 100) for second in range(1, 20)])
     assert Market.day(quotes, trades=trades).agreements[0].is_confirmed
-    run = Market.day(quotes.assign(**columns), trades=trades).backtest(join)
-    assert problem in run.warnings[0]
+    with pytest.raises(InvalidArgument, match=problem):
+        Market.day(quotes.assign(**columns), trades=trades)
 
 
 @pytest.mark.parametrize(
@@ -206,15 +211,16 @@ def test_quotes_with_another_meaning_have_a_warning(columns, problem):
         (lambda q, t: (q, t.assign(exchange=None)), "state no exchange"),
         (lambda q, t: (q, t.assign(exchange=float("nan"))), "state no exchange"),
         (lambda q, t: (q, t.assign(exchange="NYSE")), None),
+        (lambda q, t: (q.assign(bid_size=37), t.drop(columns="exchange")), None),
         (lambda q, t: (q[::2], t), None),
     ],
 )
-def test_trades_that_do_not_fit_their_quotes_have_a_warning(change, problem):
+def test_trades_that_do_not_fit_their_quotes_are_rejected(change, problem):
     quotes = [(half / 2, 100 + half // 10, 200, 101 + half // 10, 200) for half in range(120)]
     trades = [(second + 0.25, 100 + second // 5, 10) for second in range(60)]
     quotes, trades = change(*frames(quotes, trades))
-    warnings = Market.day(quotes, trades=trades).backtest(lambda _: None).warnings
-    assert problem in warnings[0] if problem else not warnings
+    with pytest.raises(InvalidArgument, match=problem) if problem else nullcontext():
+        assert not Market.day(quotes, trades=trades).backtest(lambda _: None).warnings
 
 
 @pytest.mark.parametrize(
@@ -245,10 +251,129 @@ def test_unusable_quotes_are_rejected_with_the_cause(change, message):
 
 
 @pytest.mark.parametrize("deeper", [[], [("bid", 99.98)]])
-def test_quotes_that_were_converted_to_snapshots_have_a_warning(deeper):
+def test_quotes_that_were_converted_to_snapshots_are_rejected(deeper):
     book = [("bid", 99.99), *deeper, ("ask", 100.01)]
     rows = [(dbn_files.at(second), *level, 200, True) for second in range(100) for level in book]
     levels = pd.DataFrame(rows, columns=["time", "side", "price", "size", "is_snapshot"])
     trades = frames(STEADY, [(2, 99.99, 150)])[1].assign(side="sell")
-    run = Market.day(levels, trades=trades).backtest(join)
-    assert ("load the data as quotes" in str(run.warnings)) == (not deeper)
+    with nullcontext() if deeper else pytest.raises(InvalidArgument, match="the data as quotes"):
+        assert Market.day(levels, trades=trades).agreements[0].is_confirmed
+
+
+def busy_market():
+    """Each trade takes half of the bid, which rises every five seconds."""
+    quotes = [(half / 2, 100 + half // 10, 200, 101 + half // 10, 300) for half in range(120)]
+    return frames(quotes, [(second + 0.25, 100 + second // 5, 100) for second in range(60)])
+
+
+SIDES = {"bid_price": "ask_price", "bid_size": "ask_size"}
+SWAPPED = SIDES | {ask: bid for bid, ask in SIDES.items()}
+
+
+@pytest.mark.parametrize(
+    ("change", "name", "correction"),
+    [
+        (lambda q, t: (q.assign(bid_size=2, ask_size=3), t), "round_lots", {"round_lot": 100}),
+        (lambda q, t: (q.rename(columns=SWAPPED), t), "swapped_quotes", {"swap_quotes": True}),
+        (lambda q, t: (q, t.assign(side="buy")), "reversed_trades", {"reverse_trades": True}),
+        (
+            lambda q, t: (q, t.assign(time=t.time + pd.Timedelta("10s"))), "shifted_trades",
+            {"shift_trades_ms": -10_000},
+        ),
+    ],
+)  # fmt: skip
+def test_the_named_argument_gives_the_result_of_the_right_data(change, name, correction, tmp_path):
+    def fills(quotes, trades, **options):
+        day = Market.day(quotes, trades=trades, cache=tmp_path, **options)
+        run = day.backtest(lambda s: (s.step(ms=100), s.buy(s.bid, 50)))
+        return day.agreements[0].problems, run.fills["time"].tolist(), run.summary
+
+    wrong, (argument,) = change(*busy_market()), correction
+    for _ in "converted", "cached":
+        with pytest.raises(InvalidArgument, match=f"(?s){name}: .*{argument}=.*accept=.'{name}'"):
+            fills(*wrong)
+    assert fills(*wrong, **correction) == fills(*busy_market())
+    assert fills(*wrong, **correction)[1]
+
+
+@pytest.mark.parametrize(
+    ("options", "message"),
+    [
+        ({"accept": "round_lot"}, "(?s)'round_lot', which is not the name.*round_lots"),
+        ({"accept": True}, "not the name of an alarm"),
+        ({"round_lot": 0}, "cannot be 0"),
+        ({"round_lot": True}, "cannot be True"),
+        ({"swap_quotes": "no"}, "True or False"),
+        ({"shift_trades_ms": float("nan")}, "milliseconds"),
+        ({"reverse_trades": True}, "no sides to reverse"),
+    ],
+)
+def test_an_invalid_correction_is_rejected(options, message):
+    quotes, trades = busy_market()
+    with pytest.raises(InvalidArgument, match=message):
+        Market.day(quotes, trades=trades, **options)
+
+
+def idle(_s):
+    pass
+
+
+def test_only_the_named_alarm_is_accepted_and_every_result_shows_it():
+    quotes, trades = busy_market()
+    arguments = {"recording": quotes.assign(bid_size=2, ask_size=3), "trades": trades[:20][::2]}
+    names = ["round_lots", "shifted_trades", "missing_trades"]
+    with pytest.raises(InvalidArgument, match="round_lots: "):
+        Market.day(**arguments, accept=names[1:])
+    day, shown = Market.day(**arguments, accept=names), "accepted alarm round_lots: the median"
+    run = day.backtest(idle)
+    for text in run, run.report, day.sweep(idle, latency_ms=[1], workers=1)["warnings"][0]:
+        assert shown in str(text)
+    table = sweep(idle, {"a": arguments, "b": arguments | {"accept": names}}, workers=1)
+    assert "round_lots: " in table["error"][0]
+    assert math.isnan(table["profit"][0])
+    assert not table["error"][1]
+    assert shown in table["warnings"][1]
+
+
+@pytest.mark.parametrize("side", ["sell", "unknown"])
+@pytest.mark.parametrize(
+    ("after", "position"),
+    [
+        pytest.param([(5.101, 99.99, 300, 100.01, 200)], 0, id="the bid stays"),
+        pytest.param([(7.101, 99.90, 200, 100.01, 200)], 0, id="the bid falls much later"),
+        pytest.param([(5.101, 99.90, 200, 100.01, 200)], 100, id="the bid falls"),
+        pytest.param([(5.101, 0, 0, 100.01, 200)], 100, id="the bid leaves"),
+    ],
+)
+def test_a_trade_below_the_bid_fills_only_if_the_bid_gives_way(side, after, position):
+    quotes = [(0, *USUAL), (0.001, *USUAL), *after, (9, *USUAL)]
+    quotes, trades = frames(quotes, [(5, 99.90, 500)])
+    day = Market.day(quotes, trades=trades.assign(side=side))
+    assert day.backtest(lambda s: s.buy(9_995, 100)).summary.position == position
+    assert day.agreements[0].skipped.get(OFF_BOOK, 0) == (not position)
+
+
+@pytest.mark.parametrize("direction", [1, -1])
+@pytest.mark.parametrize(
+    ("after", "position"),
+    [
+        pytest.param([], 0, id="no level changes"),
+        pytest.param([(1, 49, False)], 0, id="only the best level changes"),
+        pytest.param([(1, 50, True), (2, 50, True)], 0, id="a snapshot repeats the levels"),
+        pytest.param([(1, 0, False), (2, 0, False)], 10, id="the levels leave"),
+        pytest.param([(1, 70, False), (2, 5, False)], 10, id="the levels are refilled"),
+        pytest.param([(9, 50, True)], 10, id="a snapshot lacks the levels"),
+    ],
+)
+def test_a_trade_through_levels_fills_only_if_an_update_touches_each(direction, after, position):
+    own, other, aggressor = ("bid", "ask", "sell") if direction > 0 else ("ask", "bid", "buy")
+    rows = [(0, own, 100 - direction * away, 50, True) for away in (1, 2, 9)]
+    rows += [(second, other, 100 + direction, 50 + second, not second) for second in (0, 0.5)]
+    rows += [(5.1, own, 100 - direction * away, size, is_all) for away, size, is_all in after]
+    rows += [(9, other, 100 + direction, 7, False)]
+    levels = pd.DataFrame(rows, columns=["time", "side", "price", "size", "is_snapshot"])
+    trades = frames(STEADY, [(5, 100 - direction * 5, 500)])[1].assign(side=aggressor)
+    day = Market.day(levels.assign(time=levels.time.map(dbn_files.at)), trades=trades, tick=1, lot=1)
+    run = day.backtest(lambda s: (s.buy if direction > 0 else s.sell)(100 - direction * 3, 10))
+    assert run.summary.position == direction * position
+    assert day.agreements[0].skipped.get(OFF_BOOK, 0) == (not position)

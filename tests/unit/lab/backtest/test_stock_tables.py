@@ -14,6 +14,7 @@ import pytest
 from oms.errors import InvalidArgument
 from oms.lab import BacktestWarning, Market
 from oms.replay import frames
+from oms.replay.recording import read
 from tests.unit.replay import dbn_files
 
 pytestmark = pytest.mark.filterwarnings(
@@ -77,8 +78,14 @@ def load(form, folder, quotes, trades, **options):
     return Market.day(quotes, trades=in_form(form, trades, folder / "trades"), **options)
 
 
-def problems(quotes, trades):
-    return "; ".join(Market.day(quotes, trades=trades).agreements[0].problems)
+def problems(quotes, trades, **options):
+    """The reason for which the day is rejected, if any."""
+    try:
+        day = Market.day(quotes, trades=trades, **options)
+    except InvalidArgument as error:
+        return error.why
+    assert not day.agreements[0].problems
+    return ""
 
 
 @each_form
@@ -143,7 +150,7 @@ def test_the_symbol_selects_by_the_columns_of_taq_and_kdb(column):
     assert s.ask == round(second.ask_price.iloc[-1] * 100)
 
 
-def test_the_trades_of_another_stock_have_a_warning():
+def test_the_trades_of_another_stock_are_rejected():
     quotes = stream(1)
     trades = trades_of(quotes)
     trades.loc[::10, "price"] = 15
@@ -160,7 +167,7 @@ WITH_ODD_LOTS = DEEP.assign(bid_size=DEEP.bid_size + 37, ask_size=DEEP.ask_size 
 
 
 @pytest.mark.parametrize(
-    ("quotes", "trades", "has_warning"),
+    ("quotes", "trades", "is_rejected"),
     [
         (IN_LOTS, trades_of(DEEP), True),
         (IN_LOTS, trades_of(DEEP, exchanges="NP"), True),
@@ -178,8 +185,8 @@ WITH_ODD_LOTS = DEEP.assign(bid_size=DEEP.bid_size + 37, ask_size=DEEP.ask_size 
         "options", "futures", "crypto",
     ],
 )  # fmt: skip
-def test_deep_quotes_have_a_warning_only_if_they_count_round_lots(quotes, trades, has_warning):
-    assert ("round lot" in problems(quotes, trades)) == has_warning
+def test_deep_quotes_are_rejected_only_if_they_count_round_lots(quotes, trades, is_rejected):
+    assert ("round lot" in problems(quotes, trades)) == is_rejected
 
 
 def rising(start="2024-05-01 04:00"):
@@ -240,50 +247,47 @@ def test_the_cache_distinguishes_the_readings_of_equal_numbers(tmp_path):
     utc = converted(local, lambda times: times.dt.tz_localize("UTC"))
     for _ in range(2):
         for (quotes, trades), zone, bid in (
-            (local, None, 1015),
+            (local, "UTC", 1015),
             (local, NEW_YORK, 1015),
             (utc, NEW_YORK, 1415),
         ):
             day = Market.day(quotes, trades=trades, time_zone=zone, at="10:15:30", cache=tmp_path)
             assert day.strategy().bid == bid
-            assert ("read as UTC" in str(day.report().warnings)) == (zone is None)
+        assert "is ambiguous" in problems(*local, at="10:15:30", cache=tmp_path)
 
 
 @pytest.mark.parametrize(
-    ("exchanges", "options", "has_warning"),
+    ("exchanges", "clock", "options", "start"),
     [
-        ("NPD", {"at": "10:15"}, True),
-        (["NYSE"], {"at": "10:15"}, True),
-        ("NPD", {"at": "10:15", "time_zone": "UTC"}, False),
-        ("NPD", {"at": "10:15-04:00"}, False),
-        ("NPD", {}, False),
-        (["CME"], {"at": "10:15"}, False),
+        ("NPD", "UTC", {"at": "10:15"}, None),
+        (["CME"], "UTC", {"at": "10:15"}, None),
+        ("NPD", "Europe/Berlin", {"at": "10:15"}, None),
+        ("NPD", "UTC", {"at": "10:15", "time_zone": "UTC"}, "10:15:00 UTC"),
+        ("NPD", "UTC", {"at": "10:15-04:00"}, "14:15:00 UTC"),
+        ("NPD", "Etc/GMT+4", {"at": "10:15"}, "10:15:00 Etc/GMT+4"),
+        ("XF", "Europe/Berlin", {"at": "10:15"}, "10:15:00 Europe/Berlin"),
     ],
 )
-def test_a_start_time_in_utc_has_a_warning_for_us_stocks(exchanges, options, has_warning):
+def test_a_start_time_is_in_the_zone_of_the_market_or_rejected(exchanges, clock, options, start):
+    quotes = converted(rising(), lambda times: times.dt.tz_convert(clock))[0]
+    trades = trades_of(quotes, exchanges=exchanges)
+    if start:
+        assert Market.day(quotes, trades=trades, **options).report().start == f"2024-05-01 {start}"
+    else:
+        assert 'at="10:15" is ambiguous' in problems(quotes, trades, **options)
+
+
+def test_the_crypto_markets_of_tardis_are_in_utc():
     quotes = converted(rising(), in_utc)[0]
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always", BacktestWarning)
-        day = Market.day(quotes, trades=trades_of(quotes, exchanges=exchanges), **options)
-    assert [one.filename for one in caught] == [__file__] * has_warning
-    run = day.backtest(lambda _: None)
-    for text in (
-        str(run),
-        str(run.report),
-        str(day.sweep(lambda _: None, latency_ms=[1])["warnings"]),
-    ):
-        assert ("read as UTC, which is 06:15 in New York" in text) == has_warning
+    trades = trades_of(quotes, exchanges=["okx"])
+    day = Market.day(quotes.assign(local_timestamp=quotes.time), trades=trades, at="10:15")
+    assert day.report().start == "2024-05-01 10:15:00 UTC"
 
 
-@pytest.mark.parametrize(("publisher_id", "has_warning"), [(1, False), (2, True), (95, True)])
-def test_databento_states_whether_a_file_has_us_stocks(tmp_path, publisher_id, has_warning):
-    records = [
-        dbn_files.order(second, "A", "B", 10, 1, order_id=second, publisher_id=publisher_id)
-        for second in (1, 120)
-    ]
-    day = Market.day(dbn_files.dbn_file(tmp_path, records), at="12:01")
-    assert day.report().start == "2024-03-14 12:01:00 UTC"
-    assert bool(day.report().start_warnings) == has_warning
+@pytest.mark.parametrize(("publisher_id", "is_us_stock"), [(1, False), (2, True), (95, True)])
+def test_databento_states_whether_a_file_has_us_stocks(tmp_path, publisher_id, is_us_stock):
+    records = [dbn_files.order(1, "A", "B", 10, 1, order_id=1, publisher_id=publisher_id)]
+    assert read(dbn_files.dbn_file(tmp_path, records)).is_us_stock == is_us_stock
 
 
 def test_the_guide_computes_the_best_quotes_of_a_taq_file():
@@ -314,7 +318,7 @@ def test_the_guide_computes_the_best_quotes_of_a_taq_file():
     assert recipe["best_quotes"](rows).iloc[:, 1:].fillna(0).to_numpy().tolist() == expected
 
 
-def test_a_stray_quote_and_exchanges_without_their_column_have_a_warning():
+def test_a_stray_quote_and_exchanges_without_their_column_are_rejected():
     best = stream(1, every="1001ms")
     stray = best.copy()
     stray.loc[100, ["bid_price", "ask_price"]] = 180, 180.01
@@ -325,7 +329,7 @@ def test_a_stray_quote_and_exchanges_without_their_column_have_a_warning():
 
 
 @pytest.mark.parametrize("end", ["left", "right"])
-def test_samples_that_tell_the_future_have_a_warning(end):
+def test_samples_that_tell_the_future_are_rejected(end):
     ticks = stream(1, rows=6_000, every="101ms")
     samples = ticks.set_index("time").resample("1s", label=end, closed=end).last().reset_index()
     assert ("sees the future" in problems(samples, trades_of(ticks))) == (end == "left")
@@ -338,15 +342,25 @@ def test_samples_that_tell_the_future_have_a_warning(end):
         (NEW_YORK, {"at": "10:15-04:00"}, "from 05:49 to 11:39"),
         (NEW_YORK, {"time_zone": NEW_YORK, "at": "10:15"}, None),
         ("UTC", {"at": "10:15-04:00"}, None),
-        (NEW_YORK, {}, None),
+        (NEW_YORK, {}, "from 05:49 to 11:39"),
     ],
 )
-def test_a_session_at_the_wrong_time_of_day_has_a_warning(clock, options, hours):
+def test_a_session_at_the_wrong_time_of_day_is_rejected(clock, options, hours):
     quotes = stream(1, rows=390, every="min", start=START - pd.Timedelta("30min"))
     quotes = quotes.assign(time=without_zone(quotes.time.dt.tz_convert(clock)))
     trades = trades_of(quotes, sizes=[1], exchanges="NP")
-    found = Market.day(quotes, trades=trades, **options).report().start_warnings
-    assert [hours in text for text in found] == [True] * bool(hours)
+    found = problems(quotes, trades, **options)
+    assert f"time_zone: most trades of this US stock are {hours}" in found if hours else not found
+
+
+@pytest.mark.parametrize("exchanges", ["X", "XF", ["BATS"], ["XETR", "CHIX"]])
+@pytest.mark.parametrize("convert", [without_zone, in_utc])
+def test_a_european_share_is_not_taken_for_a_us_stock(exchanges, convert):
+    start = pd.Timestamp("2024-05-02 09:00", tz="Europe/Berlin")
+    quotes = stream(1, rows=510, every="min", start=start)
+    quotes = quotes.assign(bid_size=quotes.bid_size + 37, ask_size=quotes.ask_size + 11)
+    tables = converted([quotes, trades_of(quotes, exchanges=exchanges)], convert)
+    assert not problems(*tables, time_zone="Europe/Berlin", at="10:15")
 
 
 @pytest.mark.parametrize("column", ["SYM_ROOT", "ticker"])
