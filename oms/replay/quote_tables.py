@@ -121,9 +121,7 @@ def read_quotes(
         **trade_rows.skipped("trades"),
     }
     round_lot = corrections.round_lot
-    sizes = (
-        f"the sizes of the quotes count round lots of {round_lot}" if round_lot else _SIZES
-    )
+    sizes = f"the sizes of the quotes count round lots of {round_lot}" if round_lot else _SIZES
     remarks = (*converted.remarks, *sides.remarks(), sizes)
     return msgspec.structs.replace(
         converted,

@@ -26,7 +26,7 @@ def day_of(bid, ask, size, start="2024-05-01T10:00Z", seconds=9, **options):
         "price": [float(bid), float(ask), float(bid)],
         "size": [float(size), float(size), 0.0],
     }
-    return Market.day(book, trades={name: [] for name in book}, **options)
+    return Market.day(book, trades={name: [] for name in book}, **{"time_zone": "UTC"} | options)
 
 
 def buy(s):

@@ -2,11 +2,11 @@
 
 import pytest
 
-from tests.unit.lab.alarms import accepted
 from oms.errors import InvalidArgument
 from oms.lab import Agreement, Market
 from oms.lab.backtest import comparison
 from oms.lab.steps import STEP
+from tests.unit.lab.alarms import accepted
 
 START_S = 1_714_557_600
 BOOK = [(0, "bid", 100.0, 500), (0, "ask", 101.0, 500)]

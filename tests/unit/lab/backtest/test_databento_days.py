@@ -4,17 +4,16 @@ import random
 import warnings
 
 import numpy as np
-import warnings
 import pytest
 
 from oms.config import SettingsError
-from tests.unit.lab.alarms import accepted
 from oms.errors import InvalidArgument
 from oms.lab import BacktestWarning, Market
 from oms.replay import csv_source, databento, databento_levels
 from oms.replay.databento_gaps import FlaggedGaps
 from oms.replay.lobster import Kind
 from oms.replay.recording import read
+from tests.unit.lab.alarms import accepted
 from tests.unit.replay.dbn_files import DATES, DAY_S, FLAGS, at, csv_file, dbn_file, levels, order
 
 GAP, SNAPSHOT = FLAGS["F_MAYBE_BAD_BOOK"], FLAGS["F_SNAPSHOT"]
@@ -179,7 +178,10 @@ def test_a_fill_between_a_flagged_gap_and_the_next_snapshot_has_a_warning(tmp_pa
 
 def test_a_cached_day_keeps_its_flagged_gap(tmp_path):
     path = dbn_file(tmp_path, [*book(0), order(5, "N", flags=GAP), order(6, "C", "B", 100, 1, 1)])
-    days = [unconfirmed_day(path, "flagged_gap", "flagged a gap", cache=tmp_path / "cache") for _ in range(2)]
+    days = [
+        unconfirmed_day(path, "flagged_gap", "flagged a gap", cache=tmp_path / "cache")
+        for _ in range(2)
+    ]
     converted, cached = (warnings_of_purchase(day, 5) for day in days)
     assert cached == converted
     assert len(cached) == 2

@@ -4,7 +4,6 @@ import datetime as dt
 import random
 import subprocess
 import sys
-import warnings
 from decimal import Decimal
 from pathlib import Path
 from zoneinfo import ZoneInfo
@@ -14,9 +13,9 @@ import polars as pl
 import pytest
 
 from oms.errors import InvalidArgument
-from tests.unit.lab.alarms import accepted
 from oms.lab import Market
 from tests.support.seeds import seed_of_this_run
+from tests.unit.lab.alarms import accepted
 from tests.unit.lab.small_days import BOOK, END, lobster, until
 
 START = pd.Timestamp("2024-05-01 10:00")

@@ -8,9 +8,9 @@ import pandas as pd
 import pytest
 
 from oms.config import SettingsError
-from tests.unit.lab.alarms import accepted
 from oms.lab import Market
 from oms.lab.search.search import untested
+from tests.unit.lab.alarms import accepted
 from tests.unit.lab.small_days import BOOK, END, databento, levels, lobster, until
 from tests.unit.replay import recordings
 
@@ -251,7 +251,9 @@ def test_a_coarser_tick_is_derived_and_enforced(tmp_path):
 
 def test_rejected_recorded_orders_are_an_alarm(tmp_path):
     cause = "rejected_orders: the venue rejects 1 of 3 recorded orders"
-    day = accepted(lobster, tmp_path, BOOK + END, tick="0.25", accept="rejected_orders", cause=cause)
+    day = accepted(
+        lobster, tmp_path, BOOK + END, tick="0.25", accept="rejected_orders", cause=cause
+    )
     report = day.report()
     assert str(report).startswith(f"WARNING: the data of TEST has the accepted alarm {cause}")
     assert len(report.warnings) == 1

@@ -6,9 +6,7 @@ from oms.errors import InvalidArgument
 from oms.lab import Market
 from tests.unit.lab.level_days import BOOK, END, buy, level_day, table
 
-pytestmark = pytest.mark.filterwarnings(
-    "ignore::oms.lab.BacktestWarning"
-)
+pytestmark = pytest.mark.filterwarnings("ignore::oms.lab.BacktestWarning")
 SHARES = {"tick": "0.01", "lot": 1}
 COINS = {"tick": "0.1", "lot": "0.001"}
 QUOTES = ["34200,1,1,100,1000000,1", "34200,1,2,100,1001000,-1"]

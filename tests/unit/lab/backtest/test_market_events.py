@@ -10,9 +10,7 @@ from oms.errors import InvalidArgument
 from oms.lab import Market
 from tests.unit.lab.level_days import BOOK, END, START_S, buy, level_day, table
 
-pytestmark = [
-    pytest.mark.filterwarnings("ignore::oms.lab.BacktestWarning"),
-]
+pytestmark = [pytest.mark.filterwarnings("ignore::oms.lab.BacktestWarning")]
 
 
 def moved(second, bid, ask):

@@ -14,9 +14,7 @@ from tests.unit.lab.backtest.test_inferred_calls import crossed_day
 from tests.unit.lab.level_days import BOOK, level_day
 from tests.unit.lab.strategy_days import at_random, lobster_file, random_flow
 
-pytestmark = [
-    pytest.mark.filterwarnings("ignore::oms.lab.BacktestWarning"),
-]
+pytestmark = [pytest.mark.filterwarnings("ignore::oms.lab.BacktestWarning")]
 
 
 def flow(folder, seed=1, symbol="TEST"):
@@ -39,7 +37,8 @@ def halted(folder):
     lines = random_flow(2).splitlines(keepends=True)
     for place, kind in (900, 1), (700, -1):
         lines.insert(place, f"{lines[place].partition(',')[0]},7,0,0,{kind},-1\n")
-    return Market.day(lobster_file(folder, "".join(lines)))
+    # The flow goes on trading through the halt, which the replay cannot reproduce.
+    return Market.day(lobster_file(folder, "".join(lines)), accept="executions")
 
 
 def inferred_call(_folder):

@@ -13,9 +13,7 @@ from oms.replay import databento_levels, quote_tables
 from oms.replay.level_conversion import OFF_BOOK
 from tests.unit.replay import dbn_files
 
-pytestmark = pytest.mark.filterwarnings(
-    "ignore::oms.lab.BacktestWarning"
-)
+pytestmark = pytest.mark.filterwarnings("ignore::oms.lab.BacktestWarning")
 USUAL = (99.99, 200, 100.01, 200)
 STEADY = [(second, *USUAL) for second in range(30)]
 each_form = pytest.mark.parametrize("form", ["table", "alpaca", "csv", "dbn", "mbp-1 csv"])
@@ -373,7 +371,9 @@ def test_a_trade_through_levels_fills_only_if_an_update_touches_each(direction, 
     rows += [(9, other, 100 + direction, 7, False)]
     levels = pd.DataFrame(rows, columns=["time", "side", "price", "size", "is_snapshot"])
     trades = frames(STEADY, [(5, 100 - direction * 5, 500)])[1].assign(side=aggressor)
-    day = Market.day(levels.assign(time=levels.time.map(dbn_files.at)), trades=trades, tick=1, lot=1)
+    day = Market.day(
+        levels.assign(time=levels.time.map(dbn_files.at)), trades=trades, tick=1, lot=1
+    )
     run = day.backtest(lambda s: (s.buy if direction > 0 else s.sell)(100 - direction * 3, 10))
     assert run.summary.position == direction * position
     assert day.agreements[0].skipped.get(OFF_BOOK, 0) == (not position)

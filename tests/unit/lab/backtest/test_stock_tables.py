@@ -2,7 +2,6 @@
 
 import io
 import re
-import warnings
 from pathlib import Path
 
 import numpy as np
@@ -12,14 +11,12 @@ import pyarrow as pa
 import pytest
 
 from oms.errors import InvalidArgument
-from oms.lab import BacktestWarning, Market
+from oms.lab import Market
 from oms.replay import frames
 from oms.replay.recording import read
 from tests.unit.replay import dbn_files
 
-pytestmark = pytest.mark.filterwarnings(
-    "ignore::oms.lab.BacktestWarning"
-)
+pytestmark = pytest.mark.filterwarnings("ignore::oms.lab.BacktestWarning")
 NEW_YORK = "America/New_York"
 START = pd.Timestamp("2024-05-01 10:00", tz=NEW_YORK)
 each_form = pytest.mark.parametrize("form", ["pandas", "polars", "arrow", "csv", "parquet"])
