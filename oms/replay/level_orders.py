@@ -106,11 +106,12 @@ def orders_of(
 
 
 def _later_updates(changes: IntegerChanges, touch: Touch | None) -> compiled.LaterUpdates | None:
-    """An update is due within a second, or within two periods of a slower feed."""
+    """An update is due within a second, or within two periods of a slower combined feed."""
     if touch is None:
         return None
     pauses_ns = np.diff(changes.times_ns[:BLOCK][changes.kinds[:BLOCK] != Change.TRADE])
-    period_ns = int(pauses_ns[pauses_ns > 0].min()) if pauses_ns.any() else 0
+    is_combined = touch is Touch.CHANGE and pauses_ns.any()
+    period_ns = int(pauses_ns[pauses_ns > 0].min()) if is_combined else 0
     return compiled.LaterUpdates(
         changes, within_ns=max(NS, 2 * period_ns), needs_removal=touch is Touch.REMOVAL
     )

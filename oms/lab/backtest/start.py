@@ -42,7 +42,7 @@ def zone_faults(recorded: Recording) -> tuple[str, ...]:
     start, end = (f"{one // _HOUR_S:02}:{one // 60 % 60:02}" for one in (start_s, end_s))
     fault = (
         f"most trades of this US stock are from {start} to {end} in New York, so the times were "
-        f"probably not written in {recorded.time_zone}"
+        "probably read in the wrong zone"
     )
     return (Alarm.TIME_ZONE.fault(fault),)
 

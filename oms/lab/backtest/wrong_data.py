@@ -22,7 +22,7 @@ _CORRECTIONS: Final[dict[str, str]] = {
     Alarm.SHIFTED_TRADES: "give shift_trades_ms=, which is added to the time of each trade",
     Alarm.SWAPPED_QUOTES: "give swap_quotes=True",
     Alarm.TICK: "give a smaller tick=",
-    Alarm.TIME_ZONE: "give time_zone= the zone in which the times were written",
+    Alarm.TIME_ZONE: "give their true zone with time_zone=, or correct a zone that they state",
     Alarm.UNRESOLVED_TRADES: "keep the fills (action F) and the sides of all trades",
 }
 

@@ -80,7 +80,7 @@ def test_an_unsorted_databento_file_is_rejected(tmp_path):
     (tmp_path / "mbo.csv").write_text(
         "\n".join(["ts_event,action,side,price,size,order_id", *rows])
     )
-    with pytest.raises(InvalidArgument, match="go backward: 1; .* up to 4 s"):
+    with pytest.raises(InvalidArgument, match=r"go backward: 1; .* up to 4 s"):
         Market.day(tmp_path / "mbo.csv")
 
 

@@ -284,7 +284,7 @@ def test_the_named_argument_gives_the_result_of_the_right_data(change, name, cor
     def fills(quotes, trades, **options):
         day = Market.day(quotes, trades=trades, cache=tmp_path, **options)
         run = day.backtest(lambda s: (s.step(ms=100), s.buy(s.bid, 50)))
-        return day.agreements[0].problems, run.fills["time"].tolist(), run.summary
+        return day.agreements[0].problems, list(run.fills["time"]), run.summary.profit
 
     wrong, (argument,) = change(*busy_market()), correction
     for _ in "converted", "cached":

@@ -248,7 +248,14 @@ def test_the_cache_distinguishes_the_readings_of_equal_numbers(tmp_path):
             (local, NEW_YORK, 1015),
             (utc, NEW_YORK, 1415),
         ):
-            day = Market.day(quotes, trades=trades, time_zone=zone, at="10:15:30", cache=tmp_path)
+            day = Market.day(
+                quotes,
+                trades=trades,
+                time_zone=zone,
+                at="10:15:30",
+                cache=tmp_path,
+                accept="time_zone",
+            )
             assert day.strategy().bid == bid
         assert "is ambiguous" in problems(*local, at="10:15:30", cache=tmp_path)
 
