@@ -14,15 +14,21 @@ cdef enum:
     STEPS_PER_LEVEL = 100  # A step is at most this part of the level's size.
     AHEAD_MAX = 1 << 16  # changes that are searched for the update of one level
 
+# After a silence, as at an opening, trades can precede the next update by far more.
+cdef int64_t SILENCE_NS_MIN = 30_000_000_000
+cdef int64_t FIRST_UPDATE_NS_MAX = 60_000_000_000
+
 
 @cython.final
 cdef class LaterUpdates:
     """All changes of a feed, in which the updates after a trade are looked up."""
 
-    cdef const int64_t[:] times_ns, prices, sizes
+    cdef const int64_t[:] times_ns, sizes
+    cdef int64_t[:] prices  # A skipped trade gets the price 0.
     cdef const uint8_t[:] kinds
     cdef const int8_t[:] directions
     cdef int64_t within_ns
+    cdef int64_t updated_ns  # the time of the last update that was played
     cdef bint needs_removal
 
     def __cinit__(self, changes, *, int64_t within_ns, bint needs_removal):
@@ -33,13 +39,15 @@ cdef class LaterUpdates:
 
     cdef bint leave_untouched(self, Level* level, Py_ssize_t trade, bint can_be_stale) noexcept:
         """Whether the data goes on after the row `trade`, and shows no effect on the level."""
-        cdef int64_t key, size = level.stated
+        cdef int64_t key, size = level.stated, within_ns = self.within_ns
         cdef Py_ssize_t row, count = self.kinds.shape[0]
         cdef bint goes_on = False
+        if self.times_ns[trade] - self.updated_ns >= SILENCE_NS_MIN:
+            within_ns = max(within_ns, FIRST_UPDATE_NS_MAX)
         for row in range(trade + 1, count):
             if self.times_ns[row] != self.times_ns[row - 1] and self.is_touched(level, size):
                 return False
-            if self.times_ns[row] - self.times_ns[trade] > self.within_ns:
+            if self.times_ns[row] - self.times_ns[trade] > within_ns:
                 return True
             if row - trade > AHEAD_MAX:
                 return False
@@ -107,6 +115,8 @@ cdef class LevelBook(MessageBook):
         if self.update.count() and (change.time_ns != self.now_ns or change.kind == TRADE):
             self.end_update()
         self.now_ns = change.time_ns
+        if self.later is not None and change.kind != TRADE:
+            self.later.updated_ns = change.time_ns
         if change.kind == LEVEL:
             self.update.put(key_of(change.price, change.direction), change.size)
         elif change.kind == TRADE:
@@ -222,6 +232,7 @@ cdef class LevelBook(MessageBook):
             or (direction <= 0 and self.passes_untouched(self.asks, -price))
         ):
             self.off_book += 1
+            self.later.prices[self.played] = 0
             return 0
         if direction:
             lacking = self.trade_displayed(self.side(direction), key_of(price, direction), size)

@@ -71,6 +71,8 @@ def infer_orders(
     best = stated_quotes(whole) if quotes is None else _scaled_quotes(quotes, scale)
     inferred = orders_of(whole, feed, model, name, bar, order_max=ORDER_QTY_MAX // scale.lot)
     faults = (*rounding.faults(), *side_faults(whole, best, inferred))
+    if inferred.off_book:
+        best = _without_skipped_trades(best, whole)
     mark_outdated(best, whole)
     if scale.lot > 1:
         inferred.messages["size"] *= scale.lot
@@ -82,6 +84,14 @@ def infer_orders(
         remarks=(*scale.remarks, *rounding.remarks(), *_remarks(inferred, feed)), faults=faults,
     ).with_skipped(skipped | {OFF_BOOK: inferred.off_book})  # fmt: skip
     return with_price_unit(converted, scale.stated_units, name)
+
+
+def _without_skipped_trades(best: Quotes, changes: IntegerChanges) -> Quotes:
+    """Remove the quotes that only repeat the book at a skipped trade, and so would end a night."""
+    trades = np.flatnonzero(changes.kinds == Change.TRADE)
+    is_skipped = np.isin(best["time_ns"], changes.times_ns[trades[changes.prices[trades] == 0]])
+    books = best[["bid", "bid_size", "ask", "ask_size"]]
+    return best[~(is_skipped & np.append(False, books[1:] == books[:-1]))]
 
 
 def _scale_of(changes: DecimalChanges, increments: Increments, name: str) -> Scale:

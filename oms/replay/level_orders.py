@@ -84,7 +84,7 @@ def orders_of(
 ) -> Inferred:  # fmt: skip
     """Infer orders of at most `order_max` from changes whose times never go backward.
 
-    Raises: SettingsError.
+    A trade that is skipped gets the price 0 in `changes`. Raises: SettingsError.
     """
     count, blocks = len(changes.kinds), Blocks(name)
     book = compiled.LevelBook(

@@ -90,6 +90,11 @@ def test_a_fill_after_the_end_of_a_log_is_an_error(tmp_path):
         Market.day(tmp_path / "day.log").backtest(buy, after=60)
 
 
+def test_a_late_report_in_the_night_does_not_open_the_market():
+    day = day_with_silence(DAY_S, trades=[(12 * HOUR_S, "sell", 95.0, 5)])
+    assert prices(day.backtest(bid_late, tif="GTC")) == [90.1]
+
+
 def bid_late(s, tif):
     s.step(seconds=59)
     s.buy(s.bid - 5, 10, tif)
