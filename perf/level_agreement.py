@@ -21,6 +21,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms.lab import Market
 from oms.replay import recording
+from oms.replay.alarms import Alarm
 from perf.figures import show_stolen_time
 
 
@@ -41,7 +42,7 @@ def main() -> None:
         count = len(recording.read(path, **options).messages)
         used_s = time.process_time() - start_s
         print(f"converted to {count:,} messages in {used_s:.2f} s: {count / used_s:,.0f} a second")
-        print(*Market.day(path, **options).agreements, sep="\n")
+        print(*Market.day(path, accept=list(Alarm), **options).agreements, sep="\n")
     show_stolen_time()
 
 

@@ -24,7 +24,7 @@ class LeftoverBook:
 
 class LaterUpdates:
     def __init__(
-        self, changes: tuple[npt.NDArray[np.integer], ...], *, within_ns: int, needs_removal: bool
+        self, changes: tuple[object, ...], *, within_ns: int, needs_removal: bool
     ) -> None: ...
 
 class LevelBook:

@@ -91,7 +91,7 @@ def _without_skipped_trades(best: Quotes, changes: IntegerChanges) -> Quotes:
     trades = np.flatnonzero(changes.kinds == Change.TRADE)
     is_skipped = np.isin(best["time_ns"], changes.times_ns[trades[changes.prices[trades] == 0]])
     books = best[["bid", "bid_size", "ask", "ask_size"]]
-    return best[~(is_skipped & np.append(False, books[1:] == books[:-1]))]
+    return best.compress(~(is_skipped & np.append(False, books[1:] == books[:-1])))
 
 
 def _scale_of(changes: DecimalChanges, increments: Increments, name: str) -> Scale:

@@ -41,7 +41,7 @@ def accepted_names(accept: object) -> frozenset[str]:
                 do=f"give one of these names, or a list of them: {', '.join(Alarm)}",
                 read=_READ,
             )
-    return frozenset(names)
+    return frozenset(map(str, names))
 
 
 def refuse_wrong_data(agreements: Sequence[Agreement], accepted: Collection[str]) -> None:

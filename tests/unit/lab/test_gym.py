@@ -5,6 +5,7 @@ import numpy as np
 import pytest
 from gymnasium.utils.env_checker import check_env
 
+from oms.errors import InvalidArgument
 from oms.lab import Market
 from oms.lab.gym import ExecutionEnv, MarketMakingEnv, TradingEnv
 
@@ -125,3 +126,10 @@ def test_reset_accepts_any_number_as_its_start_and_no_other_option():
         env.reset(options={"strat": 3})
     with pytest.raises(ValueError, match="distances must be at least 1"):
         MarketMakingEnv(distances=0)
+
+
+def test_wrong_data_yields_no_environment(tmp_path):
+    path = tmp_path / "messages.csv"
+    path.write_text(LINES + "34210,1,6,100,980000,1\n")
+    with pytest.raises(InvalidArgument, match="unsorted: "):
+        MarketMakingEnv(path, episode_seconds=5)
