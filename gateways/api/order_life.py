@@ -23,12 +23,14 @@ _HEAD: Final = pick("kind", "session_id", "order_id", "orig_user_ref_num")
 
 async def order_life(venue: Venue, asker: Asker, order: c.Order) -> c.OrderEvents:
     channel = await venue.account_channel(asker, order.account)
-    state = (await venue.states(asker, order.account)).by_id.get(int(order.order_id))
+    states = await venue.states(asker, order.account)
+    state = states.by_id.get(int(order.order_id))
     if state is None or not state.first_seq:
         raise _too_old()
     orders, events = Orders({}), []
     now: OrderState | None = None
-    async for data, offset in _between(channel, state.first_seq, state.event_seq):
+    last_seq = max(state.event_seq, states.rejected_seqs.get(state.order_id, 0))
+    async for data, offset in _between(channel, state.first_seq, last_seq):
         if now is None and _SEQS.unpack_from(data, offset)[0] != state.first_seq:
             break
         kind, session_id, order_id, replaced = _HEAD.unpack_from(data, offset)

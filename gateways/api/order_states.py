@@ -12,6 +12,7 @@ from itertools import takewhile
 from typing import Final
 
 import msgspec
+from msgspec.structs import replace
 
 from oms.bounds import EVENT_BYTES, LINK_ORDERS_MAX
 from oms.gateways.api.cutoffs import NO_CUTOFF, Cutoff
@@ -81,10 +82,13 @@ class OrderStates(Orders):
         self.fills = RecordLog(Fill, FILLS_MAX)
         self.rejections = RecordLog(Rejection, REJECTIONS_MAX)
         self.rejected_requests = RejectedRequests()
+        # By the ID of an open order, the event of its last rejected change or cancel.
+        self.rejected_seqs: dict[int, int] = {}
         self.renumbering = Renumbering()
         self.unseen = NO_CUTOFF  # The nodes no longer had the events up to this point.
         self._former_ids: FormerIds | None = None
         # The order as it was right after a request, by a hash of session ID and client order ID.
+        # After a replace, `user_ref_num` is the number by which that request named the order.
         self._requests = KeyedLog(OrderState, REQUESTS_MAX)
         # By those two IDs: orders that were live when this began, and had no recent event.
         self._older: dict[tuple[int, str], OrderState] = {}
@@ -123,7 +127,8 @@ class OrderStates(Orders):
             self._store(order)
         if is_renamed and event.kind == REPLACED:
             self._forget_stem(order.order_id, previous_name(data, offset) or "")
-        if is_renamed:
+            self._note_request(replace(order, user_ref_num=event.orig_user_ref_num))
+        elif is_renamed:
             self._note_request(order)
         return happened
 
@@ -132,6 +137,8 @@ class OrderStates(Orders):
         if event.kind == _REJECTED:
             start = offset - lead_of(data, offset) * EVENT_BYTES
             self.rejections.append(Rejection(order, bytes(data[start : offset + EVENT_BYTES])))
+        elif not order.is_over and order.order_id in self.by_id:
+            self.rejected_seqs[order.order_id] = event.event_seq
 
     def _add_fill(self, event: Event, order: OrderState) -> None:
         """Only the entry or a replace of an OUCH order has its client order ID."""
@@ -434,6 +441,7 @@ class OrderStates(Orders):
 
     def _note_closed(self, order: OrderState) -> None:
         self.table.close(order)
+        self.rejected_seqs.pop(order.order_id, None)
         if order.link_id:
             self._note_closed_member(order)
         if self._former_ids is not None:

@@ -12,7 +12,7 @@ from typing import Final
 from oms.gateways.api import translate
 from oms.gateways.api.contract import OrderChange
 from oms.gateways.api.order_states import OrderStates
-from oms.messages.commands import NewOrder
+from oms.messages.commands import Meant, NewOrder
 from oms.messages.order import OrderState
 from oms.messages.views import InstrumentView
 from oms.messages.words import NS_PER_S
@@ -90,14 +90,27 @@ class Repeats:
         """Whether the order was changed so today or a moment ago. `is_today` is true if the log
         still has the change's ID.
         """
-        if change.client_order_id is None:
+        then = _after_change(states, order, change)
+        if then is None:
             return False
-        then = states.request_of((order.session_id,), change.client_order_id)
-        if then is None or then.order_id != order.order_id or then.event_seq == then.first_seq:
-            return False  # In the last case, the ID is that of the order's entry.
-        is_today = is_today or self._is_of_today(then.event_seq)
-        is_recent = is_today or then.updated_ns >= self._oldest_ns
-        return is_recent and translate.is_as_wanted(change, then, view)
+        return (is_today or self._is_recent(then)) and translate.is_as_wanted(change, then, view)
+
+    def target(
+        self, states: OrderStates, order: OrderState, change: OrderChange, view: InstrumentView
+    ) -> Meant:
+        """Name the order of a change for the log.
+
+        No event has the price from which an order has slid, so only the log can recognize the
+        repeat of such a change. The request must then name the order as the first one did.
+        """
+        then = _after_change(states, order, change)
+        if then is None or not translate.may_have_slid(change, then, view):
+            return translate.refer_to(order)
+        is_used = self._is_recent(then) or then.client_order_id == order.client_order_id
+        return translate.refer_to(then if is_used else order)
+
+    def _is_recent(self, then: OrderState) -> bool:
+        return self._is_of_today(then.event_seq) or then.updated_ns >= self._oldest_ns
 
     def _before_today(
         self, states: OrderStates, session_ids: Iterable[int], name: str
@@ -107,3 +120,13 @@ class Repeats:
         if then is None or self._is_of_today(then.event_seq):
             return None
         return then if then.updated_ns > self._reset_ns() else None  # A reset frees every ID.
+
+
+def _after_change(states: OrderStates, order: OrderState, change: OrderChange) -> OrderState | None:
+    """The order as it was after an earlier change with the same client order ID."""
+    if change.client_order_id is None:
+        return None
+    then = states.request_of((order.session_id,), change.client_order_id)
+    if then is None or then.order_id != order.order_id or then.event_seq == then.first_seq:
+        return None  # In the last case, the ID is that of the order's entry.
+    return then

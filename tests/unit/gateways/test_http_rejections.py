@@ -187,10 +187,48 @@ def test_a_change_with_a_used_id_is_not_taken_for_a_repeat(post_only):
         await api.log_in()
         await api.call("POST", "/v1/orders", order("a", post_only=post_only))
         assert (await change("b", "98")).status == 200
-        for name, price in (("a", "99"), ("a", "99.5"), ("b", "97")):
+        for name, price in (("a", "99"), ("a", "99.5"), ("b", "97"), ("b", "98.5")):
             used = await change(name, price)
             assert (used.status, used.body["code"]) == (409, "CLIENT_ORDER_ID_USED")
         assert (await change("b", "98")).headers["idempotent-replayed"] == "true"
+
+    play(scenario)
+
+
+def test_only_the_same_price_repeats_a_change_that_has_slid():
+    async def scenario(api):
+        async def change(name, price):
+            return await api.call("PATCH", NAMED + "a", {"client_order_id": name, "price": price})
+
+        await api.log_in("U2", "P2")
+        await api.call("POST", "/v1/orders", order("s", account="A2", side="SELL", price="100"))
+        await api.log_in()
+        await api.call("POST", "/v1/orders", order("a", post_only="SLIDE"))
+        assert (await change("b", "101")).body["price"] == "99.99"
+        for present in ("99.99", "98"):
+            repeat = await change("b", "101")
+            assert (repeat.headers["idempotent-replayed"], repeat.body["price"]) == (
+                "true",
+                present,
+            )
+            for price in ("100.5", "102", "99"):
+                assert (await change("b", price)).body["code"] == "CLIENT_ORDER_ID_USED"
+            await change("c", "98")
+            await api.restart()
+            await api.log_in()
+
+    play(scenario)
+
+
+def test_an_open_orders_history_ends_with_its_rejected_change():
+    async def scenario(api):
+        await api.log_in()
+        entered = (await api.call("POST", "/v1/orders", order("a"))).body
+        path = f"/v1/orders/{entered['order_id']}"
+        rejected = await api.call("PATCH", path, {"order_qty": "90000000"})
+        events = (await api.call("GET", f"{path}/events")).body["events"]
+        assert [one["event"] for one in events] == ["ACCEPTED", "CANCEL_REJECTED"]
+        assert events[-1]["cause"] == rejected.body["reason"]
 
     play(scenario)
 

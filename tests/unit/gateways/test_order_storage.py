@@ -70,7 +70,9 @@ class Account:
             self._drop(self.closed[:-KEPT])
         if is_renamed:
             self.requests.pop((state.session_id, state.client_order_id), None)
-            self.requests[state.session_id, state.client_order_id] = copy(state)
+            self.requests[state.session_id, state.client_order_id] = then = copy(state)
+            if event.kind == EventKind.ORDER_REPLACED:
+                then.user_ref_num = event.orig_user_ref_num
         self._compare(event.order_id)
 
     def forget(self, before_seq):
