@@ -23,15 +23,6 @@ READ_ONE_ACCOUNT = """
     const read = performance.getEntriesByType("resource").map(({name}) => name).join(" ");
     return read.includes("/directory?account=A1") && read.includes("/accounts?account=A1");
 """
-LOSE_NEXT_RESPONSE = """
-    const real = window.fetch;
-    window.fetch = async (path, options) => {
-        const answer = await real(path, options);
-        if (options.method !== "POST") return answer;
-        window.fetch = real;
-        throw new TypeError("Failed to fetch");
-    };
-"""
 
 
 def log_in(page, url, user):
@@ -81,20 +72,10 @@ def administer(page, url, world):
 
     page.wait(lambda: page.run(READ_ONE_ACCOUNT))
 
-    fill(page, account="A1", amount="7")
-    page.run(LOSE_NEXT_RESPONSE)
-    page.press("#apply", 10)
-    confirm(page, "Deposit 7.00 into account A1?")
-    page.wait(lambda: "not known" in page.text("#outcome"))
-    page.run("apply.click()")
-    confirm(page, "Deposit 7.00 into account A1?")
-    page.wait(lambda: page.text("#outcome").startswith("deposited 7"))
-    assert world.cash() == before + 12
-
     fill(page, account="A1", amount="-2")
     page.run("apply.click()")
     page.wait(lambda: page.text("#confirmWhat") == "Withdraw 2.00 from account A1?")
-    assert world.cash() == before + 12
+    assert world.cash() == before + 5
     page.press("#confirm [value=yes]", 10)
     page.wait(lambda: page.text("#outcome").startswith("withdrew 2"))
 

@@ -82,7 +82,7 @@ def refusal_has_its_figures(visit):
 def a_missing_answer_is_found(visit):
     visit.venue.provoke(GUEST, "unknown")
     visit.send("90.00", "7")
-    visit.wait_said("found by its client order ID")
+    visit.wait_said("confirmed after a missing response")
     assert newest(visit)[:1] == ["7"]
 
 

@@ -56,13 +56,18 @@ def test_the_cluster_page_needs_neither_a_login_nor_a_leader(venue, tmp_path):
         assert visit.ask("GET", "/v1/cluster")["leader"] is None
         page.wait(lambda: "only with a login and a leader" in page.text("#whichGateways"))
         assert page.text("#age") == "no leader: trading is paused"  # The stream has ended.
+        page.run("location.hash = 'orders'")
         page.reload()
+        page.wait(lambda: page.run("return cluster.checkVisibility()"))
+        assert page.text("#me") == "Waiting for the venue…"
         wait_for_summary(page, ONE_UP)
         assert down_nodes(page) == sorted((follower, leader))
         assert page.text("#age") == "no leader: trading is paused"
 
         for name in (follower, leader):
             venue.start_node(name)
+        page.wait(lambda: page.run("return orders.checkVisibility()"), 60)
+        page.run("location.hash = 'cluster'")
         wait_for_summary(page, ALL_UP)
         page.wait(lambda: "HTTP" in page.text("#gateways"))  # The login has survived.
         page.wait(lambda: not page.text("#age"))

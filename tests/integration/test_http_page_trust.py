@@ -238,39 +238,6 @@ def a_wide_spread_is_folded(console):
 
 
 @case
-def an_unknown_outcome_is_reported_and_settled(console):
-    def settles_as(text):
-        console.page.wait(lambda: console.pass_seconds(1) or text in console.text("#said"))
-        # The next request's deadline must follow the time that has been skipped.
-        now = console.get("/v1/clock")["time"]
-        script = "return import('/web/state.js').then(({state}) => state.cluster.time)"
-        console.page.wait(lambda: console.page.run(script) >= now)
-
-    for price in ("98.00", "98.10", "98.20"):
-        console.order("BUY", 10, price)
-    console.expect("#cancelAll", "Cancel all 3 orders in A1")
-    console.lose_next("DELETE", arrives=False)
-    console.press(CANCEL)
-    console.expect_outcome("The outcome is unknown: Cancel order")
-    settles_as("The request had no effect")
-    console.lose_next("DELETE", arrives=True)
-    console.press(CANCEL)
-    settles_as("Buy order was canceled")
-
-    console.expect("#cancelAll", "Cancel all 2 orders in A1")
-    begin_change(console)
-    for arrives, text in ((False, "The request had no effect"), (True, "found changed")):
-        console.fill(order_qty="5" if arrives else "6")
-        console.lose_next("PATCH", arrives=arrives)
-        console.press("#send")
-        settles_as(text)
-    for arrives, text in ((False, "2 orders still open"), (True, "No order is open any more")):
-        console.lose_next("POST", arrives=arrives)
-        console.press("#cancelAll")
-        settles_as(text)
-
-
-@case
 def fees_positions_and_busts(console):
     console.administer("set-fees", schedule="1", to="A2", taker="10")
     console.administer("assign-fees", account="A1", schedule="1")

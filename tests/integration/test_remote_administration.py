@@ -22,8 +22,11 @@ from oms.messages import link, views
 from oms.messages.commands import Act, Login
 from oms.messages.enums import Protocol
 from oms.transport import keys, sockets
+from tests.integration.test_proxies import Front
+from tests.support.certificates import make_certificate
 from tests.support.http_client import fetch
 from tests.support.page_examples import shown_text
+from tests.support.proxies import running_proxy
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
 
@@ -190,3 +193,31 @@ def test_an_api_key_from_one_gateway_can_be_revoked_at_the_other(running):
     assert added["secret"] == keys.api_secret(running.folder.keys, b"1", 3, added["key_id"])
     body = {"key_id": added["key_id"]}
     assert settled(second, "/v1/admin/revoke-api-key", body, log_in(second), "revoke")[0] == 200
+
+
+def test_behind_a_proxy_the_other_gateway_returns_an_operations_own_outcome(running, tmp_path):
+    """The gateways take turns. As in the console, the second copy's deadline has passed."""
+    certificate, before = tmp_path / "venue.pem", cash(running)
+    make_certificate(certificate)
+    ports = [port for _, port in running.addresses_of("http")[:2]]
+    login = {"Host": "127.0.0.1", "Authorization": f"Bearer {log_in(urls(running)[0])}"}
+    with running_proxy("nginx", tmp_path, certificate, ports) as port:
+
+        def send(name, body, key, query=""):
+            headers = login | {"Idempotency-Key": key}
+            front = Front(port, certificate)
+            return front.send("POST", f"/v1/admin/{name}{query}", body, headers).json()
+
+        def twice(*request):
+            return send(*request), send(*request, expired)
+
+        expired = "?deadline=2020-01-01T00:00:00Z"
+        first, repeat = twice("add-user", {"name": "EVE", "accounts": ["GST"]}, "proxied-user")
+        assert first["password"]
+        assert (repeat["user_id"], repeat["password"]) == (first["user_id"], None)
+        first, repeat = twice("deposit", DEPOSIT, "proxied-deposit")
+        assert (first["is_repeat"], repeat) == (False, first | {"is_repeat": True})
+        rejections = twice("deposit", DEPOSIT | {"amount": "-9000000"}, "proxied-withdrawal")
+        assert [one["reason"] for one in rejections] == ["AMOUNT_UNAVAILABLE"] * 2
+        assert send("deposit", DEPOSIT, "proxied-late", expired)["code"] == "TOO_LATE"
+    assert cash(running) == before + 1

@@ -13,16 +13,6 @@ from tests.unit.gateways.traded_market import TradedMarket
 
 ENTER, ESCAPE = "\ue007", "\ue00c"  # These are WebDriver's names for the keys.
 USER = "ONE"  # ONE trades A1 and A2. SAM, of another participant, trades B1.
-# The next request with this method is lost, either before or after the gateway has received it.
-LOSE = """
-    const real = window.fetch;
-    window.fetch = async (path, options) => {
-        if (options.method !== METHOD) return real(path, options);
-        window.fetch = real;
-        if (ARRIVES) await real(path, options);
-        throw new TypeError("Failed to fetch");
-    };
-"""
 
 
 class Console:
@@ -137,10 +127,6 @@ class Console:
         x, y = self.page.center(selector)
         self.page.click_at(x, y, count)
         self.page.devtools("Input.dispatchMouseEvent", type="mouseMoved", x=1, y=1)
-
-    def lose_next(self, method, *, arrives):
-        script = LOSE.replace("METHOD", json.dumps(method)).replace("ARRIVES", json.dumps(arrives))
-        self.page.run(script)
 
 
 def with_console(page, test):

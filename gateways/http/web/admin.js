@@ -5,6 +5,7 @@ import {fillButtons, killSwitch, onlyAdministrator, VIEWS} from "./admin_views.j
 import {call} from "./api.js";
 import {grouped} from "./numbers.js";
 import {loadOperations} from "./operations.js";
+import {withdrawAfterOutage} from "./outages.js";
 import {loadUser} from "./reference_data.js";
 import {loadReports} from "./reports.js";
 import {$, choose, put} from "./rows.js";
@@ -78,6 +79,7 @@ async function showChange(operation, values) {
   } catch (error) {
     // The form of a rejected operation can contain an invalid or unknown name.
     if (![400, 404].includes(error.status)) put($("adminProblem"), error.message);
+    withdrawAfterOutage($("adminProblem"), error);
   }
   if (number === loads) dueAt = earliestAt;
 }

@@ -1,4 +1,4 @@
-// Sends requests to the gateway that served the page. No request is ever sent twice.
+// Sends requests to the gateway that served the page.
 
 const RESPONSE_MS = 8000;
 const LOGIN_RESPONSE_MS = 60000; // Passwords are checked in turn, and a crowd can log in at once.

@@ -13,7 +13,7 @@ import {openPasswordDialog} from "./password.js";
 import {followQuotes} from "./reference_data.js";
 import {$, put} from "./rows.js";
 import {onSelectionChange} from "./selection.js";
-import {startSession} from "./session.js";
+import {isAwaitingVenue, startSession} from "./session.js";
 import {state} from "./state.js";
 import {paintStatusBar, watchDemo} from "./status_bar.js";
 import {beginOrder, discardChange} from "./ticket.js";
@@ -27,6 +27,7 @@ const paintedAt = new Map();
 const hasRole = () => state.me?.roles.length > 0;
 
 function pageName() {
+  if (isAwaitingVenue()) return "cluster"; // That page explains the outage.
   const wanted = location.hash.slice(1);
   if (Object.hasOwn(PAGES, wanted) && (wanted !== "admin" || hasRole())) return wanted;
   return hasRole() && !Object.keys(state.me.accounts).length ? "admin" : "market";
@@ -58,6 +59,8 @@ function paint() {
 
 function showPage() {
   const name = pageName();
+  document.body.classList.toggle("has-user", Boolean(state.me));
+  if (!state.me) put($("me"), isAwaitingVenue() ? "Waiting for the venue…" : "");
   for (const page of document.querySelectorAll(".page")) page.classList.toggle("is-here", page.id === name);
   for (const link of document.querySelectorAll("nav a")) link.ariaCurrent = link.hash === `#${name}` ? "page" : null;
   if (name === "cluster") $("lens").hidePopover(); // That page has the same chart.

@@ -1,22 +1,23 @@
-// The forms of the administration page, generated from the gateway's OpenAPI document. Each submission has
-// one idempotency key, which is kept until its outcome is known, so a retry cannot apply it twice.
-import {call, isUnknown} from "./api.js";
+// The forms of the administration page, generated from the gateway's OpenAPI document. Each submission is
+// a new request with its own idempotency key, which submissions.js sends and settles.
+import {call} from "./api.js";
 import {isConfirmed} from "./confirmation.js";
 import {consequenceOf} from "./consequences.js";
-import {callWithDeadline, hasPassed, isTurnedAway} from "./deadlines.js";
 import {checkScope, withKnownNames, withUsers} from "./form_names.js";
 import {InvalidField, readForm} from "./form_values.js";
+import {withdrawAfterOutage} from "./outages.js";
 import {$, make, put} from "./rows.js";
 import {state} from "./state.js";
+import {describeFailure, settle, submit, takeUnsettled} from "./submissions.js";
 import {labelOf} from "./words.js";
 
-const PREFIX = "/v1/admin/";
+const PREFIX = "/v1/admin/", PAGE = "admin";
+const REPEAT = "This was a repeat. The operation took effect earlier, and was not applied again.";
 // The engine rejects these fields for the role, so the form does not offer them.
 const OWNER_FIELDS = ["role"], LOOSENING_FIELDS = ["user", "everything", "lift", "follow"];
 const COMMON_RESULTS = ["message", "notes", "event_seq", "is_repeat", "idempotency_key", "applied"];
 
 const operations = new Map(); // by name: those that the user's role allows
-const unsettled = new Map(); // by request: the key and deadline of a submission whose outcome is unknown
 let description = null, isSending = false, onApplied = () => {};
 
 export const mayPerform = (name) => operations.has(name);
@@ -50,7 +51,8 @@ export async function loadOperations(applied) {
     return group;
   }));
   $("perform").hidden = !operations.size;
-  if (operations.size) showForm($("operation").value);
+  if (operations.size) buildForm($("operation").value);
+  resumeOperations();
 }
 
 /** A form begins with its required fields and with whom it concerns. */
@@ -63,7 +65,11 @@ function numericKind(kinds) {
 }
 
 /** Show an operation's form, with some of its fields filled in. Nothing is sent. */
-export function showForm(name, values = {}) {
+export function showForm(name, values) {
+  if (!isSending) $("outcome").replaceChildren();
+  buildForm(name, values);
+}
+function buildForm(name, values = {}) {
   const {summary, text, fields, is_destructive: isDestructive} = operations.get(name);
   $("operation").value = name;
   put($("purpose"), `${summary} ${text}`);
@@ -79,6 +85,7 @@ async function listCredentials(user) {
     report("soft", `The credentials of ${user}`, ...lines);
   } catch (error) {
     report("sell", error.message);
+    withdrawAfterOutage($("outcome"), error);
   }
 }
 function rowFor(field, value) {
@@ -120,7 +127,7 @@ function report(kind, headline, ...details) {
   $("outcome").replaceChildren(make("b", headline), ...details.map((text) => make("span", text)));
 }
 
-async function submit(name) {
+async function submitForm(name) {
   const {fields, summary} = operations.get(name);
   for (const input of $("fields").querySelectorAll("[aria-invalid]")) input.ariaInvalid = null;
   const texts = Object.fromEntries(fields.map((field) => [field.name, textOf(inputOf(field.name))]));
@@ -128,40 +135,38 @@ async function submit(name) {
   checkScope(name, values);
   const consequence = consequenceOf(name, summary, shown, state.directory?.currencies[0] ?? "");
   if ($("outcome").className === "sell") $("outcome").replaceChildren();
-  if (!consequence || (await isConfirmed(consequence, withUsers(shown)))) await send(name, values);
-}
-async function send(name, values) {
-  const body = JSON.stringify(values), request = `${name} ${body}`;
-  const earlier = unsettled.get(request), key = earlier?.key ?? newKey();
+  if (consequence && !(await isConfirmed(consequence, withUsers(shown)))) return;
+  const what = consequence?.action ?? `${labelOf(name)} (${Object.values(shown).join(", ")})`;
+  const secrets = fields.filter(({format}) => format === "password").map((field) => field.name);
   report("soft", "Sending…");
-  // A rejection settles nothing while an earlier copy of the request can still take effect.
-  const isOnlyCopy = !earlier || (await hasPassed(earlier.deadline));
-  try {
-    const result = await callWithDeadline("POST", PREFIX + name, body, {"Idempotency-Key": key});
-    unsettled.delete(request);
-    const own = Object.entries(result).filter(([field, value]) => !COMMON_RESULTS.includes(field) && value !== null);
-    report("buy", result.message, ...result.notes.map(withFormNames), ...own.map(([field, value]) => `${labelOf(field)}: ${value}`));
-    if ($("operation").value === name) showForm(name);
-  } catch (error) {
-    if (isUnknown(error) || isTurnedAway(error)) {
-      const deadlines = isOnlyCopy ? [error.deadline] : [error.deadline, earlier.deadline];
-      unsettled.set(request, {key, deadline: deadlines.sort().at(-1)});
-    } else if (isOnlyCopy && (error.applied !== undefined || error.status === 400)) unsettled.delete(request);
-    if (unsettled.has(request)) report("warn", "The outcome is not known.", "Send the same values again. They take effect only once.");
-    else report("sell", withFormNames(error.message));
-    if ($("operation").value === name) markInvalid(error.errors?.[0]?.pointer.split("/")[1]);
-  }
-  onApplied(name, values);
+  await follow({method: "POST", path: PREFIX + name, body: values, key: newKey(), secrets, what, page: PAGE}, submit);
 }
 
-$("operation").onchange = () => showForm($("operation").value);
-$("perform").onsubmit = async (event) => {
-  event.preventDefault();
-  if (isSending) return;
+/** Report a request until `decide`, which is `submit` or `settle`, has its outcome. */
+async function follow(request, decide) {
+  const outcome = await decide(request, (notice) => report("warn", ...notice));
+  const {response, rejection, wasUnknown} = outcome;
+  const name = request.path.slice(PREFIX.length), isShown = decide === submit && $("operation").value === name;
+  const origin = wasUnknown ? [`This is the result of the request whose response was missing: ${request.what}`] : [];
+  if (response) {
+    const own = Object.entries(response).filter(([field, value]) => !COMMON_RESULTS.includes(field) && value !== null);
+    const details = [...response.notes.map(withFormNames), ...own.map(([field, value]) => `${labelOf(field)}: ${value}`)];
+    const isRepeat = response.is_repeat && !wasUnknown;
+    report(isRepeat ? "warn" : "buy", response.message, ...(isRepeat ? [REPEAT] : origin), ...details);
+    if (isShown) buildForm(name);
+  } else if (rejection) {
+    report("sell", withFormNames(rejection.message), ...origin);
+    if (isShown) markInvalid(rejection.errors?.[0]?.pointer.split("/")[1]);
+  } else report("warn", ...describeFailure(request, outcome));
+  onApplied(name, request.body);
+}
+
+/** The form sends nothing else while `work` runs, so no operation is entered again before its outcome is known. */
+async function whileSending(work) {
   isSending = true;
   $("apply").ariaDisabled = "true";
   try {
-    await submit($("operation").value);
+    await work();
   } catch (error) {
     if (!(error instanceof InvalidField)) throw error;
     report("sell", error.message);
@@ -170,4 +175,15 @@ $("perform").onsubmit = async (event) => {
     isSending = false;
     $("apply").ariaDisabled = null;
   }
+}
+
+/** Ask for the outcome that was unknown when the page was reloaded. */
+function resumeOperations() {
+  for (const request of takeUnsettled(PAGE)) whileSending(() => follow(request, settle));
+}
+
+$("operation").onchange = () => showForm($("operation").value);
+$("perform").onsubmit = async (event) => {
+  event.preventDefault();
+  if (!isSending) await whileSending(() => submitForm($("operation").value));
 };

@@ -1,5 +1,5 @@
 // The Orders page: the account's orders, and the history of the selected one.
-import {call, PREFIX} from "./api.js";
+import {call, isTemporary, PREFIX} from "./api.js";
 import {grouped, money} from "./numbers.js";
 import {price} from "./prices.js";
 import {paintOutcomes} from "./requests.js";
@@ -12,6 +12,7 @@ import {
 import {clock} from "./venue_time.js";
 import {inWords, pricing, verb} from "./words.js";
 
+const RETRY_MS = 2000;
 const FILTERS = {All: () => true, Open: isOpen, Closed: (order) => !isOpen(order)};
 const TERMS = [
   "account", "symbol", "side", "order_qty", "ord_type", "time_in_force", "price", "stop_price",
@@ -80,6 +81,7 @@ async function showHistory(order, version) {
     }
   } catch (error) {
     list.append(make("li", `The history is not available: ${error.message}`));
+    if (isTemporary(error)) setTimeout(() => version === shownVersion && (shownVersion = ""), RETRY_MS);
   }
   if (version !== shownVersion) return;
   const {client_order_id: clientOrderId, link_id: linkId} = order;

@@ -1,6 +1,6 @@
 // The dialog in which users change their own password. This tab stays logged in with a new token.
 import {isUnknown} from "./api.js";
-import {callWithDeadline, isTurnedAway} from "./deadlines.js";
+import {isTurnedAway, nextDeadline, sendBy} from "./deadlines.js";
 import {$, put} from "./rows.js";
 import {replaceToken} from "./session.js";
 import {state} from "./state.js";
@@ -28,7 +28,8 @@ async function changePassword() {
   if (body.new_password !== $("repeatedPassword").value) return reject("The two new passwords differ.", $("repeatedPassword"));
   put($("passwordOutcome"), "Changing the password…", "soft");
   try {
-    const {notes} = await replaceToken(() => callWithDeadline("POST", "/v1/me/password", body));
+    const request = {method: "POST", path: "/v1/me/password", body, deadline: await nextDeadline()};
+    const {notes} = await replaceToken(async () => (await sendBy(request)).json());
     put($("passwordOutcome"), ["Your password has been changed", ...notes].map(asSentence).join(" "), "buy");
     $("passwordForm").reset();
     $("passwordFields").hidden = $("savePassword").hidden = true;

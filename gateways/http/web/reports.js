@@ -1,5 +1,6 @@
 // Downloads a report as one CSV file. The gateway lists the reports and their parameters.
-import {call, send} from "./api.js";
+import {call, isTemporary, send} from "./api.js";
+import {withdrawAfterOutage} from "./outages.js";
 import {$, make, put} from "./rows.js";
 import {labelOf} from "./words.js";
 
@@ -7,7 +8,10 @@ const PAGE_ROWS = 10000, DATES = ["date", "from", "to"];
 let reports = [];
 
 export async function loadReports() {
-  const listed = await call("GET", "/v1/reports").catch((error) => ({reports: [], problem: error.message}));
+  const listed = await call("GET", "/v1/reports").catch((error) => {
+    if (isTemporary(error)) throw error; // The Admin page tries again.
+    return {reports: [], problem: error.message};
+  });
   ({reports} = listed);
   $("report").replaceChildren(...reports.map(({name}) => new Option(labelOf(name), name)));
   $("download").disabled = !reports.length;
@@ -50,6 +54,7 @@ $("reports").onsubmit = async (event) => {
     put($("downloaded"), `Downloaded ${link.download}.${warning}`, missing ? "warn" : "buy");
   } catch (error) {
     put($("downloaded"), error.message, "sell");
+    withdrawAfterOutage($("downloaded"), error);
   }
   $("download").disabled = false;
 };

@@ -1,14 +1,14 @@
-// Sends the user's orders, changes and cancels, each exactly once, and reports their outcomes.
-// An outcome that is not known is shown as unknown until the venue has settled it.
-import {call, isUnknown, persist, readAll} from "./api.js";
-import {awaitDeadline, callWithDeadline, findOrder, isTurnedAway} from "./deadlines.js";
+// Reports the user's orders, changes and cancels, which submissions.js sends and settles.
 import {counted, grouped} from "./numbers.js";
 import {averagePrice, price} from "./prices.js";
 import {make} from "./rows.js";
-import {isOpen, isUntriggered, state, storeOrder} from "./state.js";
+import {isOpen, isUntriggered, openOrders, state, storeOrder} from "./state.js";
+import {lastOrderEvent} from "./stream.js";
+import {describeFailure, settle, submit, takeUnsettled} from "./submissions.js";
 import {clock} from "./venue_time.js";
 import {inWords, pastVerb, sideClass, verb} from "./words.js";
 
+const PAGE = "trading";
 const FIGURES = {needed: "required", had: "available"}; // These labels fit a lack of cash or shares.
 const LATENCIES_MAX = 20;
 
@@ -23,7 +23,7 @@ function begin(...message) {
   return outcome;
 }
 
-function settle(outcome, result) {
+function end(outcome, result) {
   Object.assign(outcome, {message: null, isSettled: true}, result);
   const isUneventful = result.order && !outcome.wasUnknown;
   if (isUneventful && outcome !== outcomes[0]) outcomes = outcomes.filter((one) => one !== outcome);
@@ -32,7 +32,7 @@ function settle(outcome, result) {
 
 export function notify(headline, detail = "") {
   const notice = begin();
-  settle(notice, {message: [headline, detail]});
+  end(notice, {message: [headline, detail]});
   return notice;
 }
 
@@ -41,106 +41,74 @@ export function withdrawNotice(notice) {
   outcomes = outcomes.filter((one) => one !== notice);
 }
 
-function reportUnknown(outcome, what) {
-  outcome.wasUnknown = true;
-  const detail = "Checking with the venue. The request is not sent again.";
-  outcome.message = [`No response yet. The outcome is unknown: ${what}`, detail, "warn"];
-  paintOutcomes();
-}
-
-function rejection({message, code, reason, status, ...figures}) {
+function describeRejection({message, code, reason, ...figures}) {
   const measured = Object.entries(FIGURES)
     .filter(([name]) => figures[name] && reason?.startsWith("INSUFFICIENT"))
     .map(([name, label]) => `${label} ${grouped(figures[name])}`);
   const sentence = message.replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase());
-  const headline = status === 401 ? "Not sent, because your login had ended" : `Rejected. ${sentence}`;
-  return {message: [headline, [reason ?? code, ...measured].filter(Boolean).join(", "), "warn"]};
+  return [`Rejected. ${sentence}`, [reason ?? code, ...measured].filter(Boolean).join(", ")];
 }
 
-/**
- * Send a request. `resolve` finds the outcome after a missing response, and `accept` makes the
- * report from a response. Returns the final report.
- */
-async function submit(what, request, {accept, resolve}) {
-  const outcome = begin("Sent", what);
-  const [sentAt, started] = [Date.now(), performance.now()];
-  let result;
-  try {
-    const response = await callWithDeadline(...request);
-    const latency = performance.now() - started;
-    state.latencies = [...state.latencies.slice(-LATENCIES_MAX), [sentAt, latency]];
-    result = accept(response, latency);
-  } catch (error) {
-    // A late request can be a browser's or a proxy's repeat of a request that was in time.
-    if (isUnknown(error) || isTurnedAway(error) || (error.code === "TOO_LATE" && error.deadline)) {
-      reportUnknown(outcome, what);
-      const stillUnknown = ({message}) => ({message: [`The outcome is unknown: ${what}`, message, "warn"]});
-      result = await resolve(error.deadline).catch(stillUnknown);
-      if (result.hadNoEffect && isTurnedAway(error)) result = rejection(error);
-    } else result = rejection(error);
+/** Turn an outcome of submissions.js into a report. */
+function reportOf(request, outcome, latency) {
+  const {method, what, count} = request, {response, rejection, isRepeat, wasUnknown} = outcome;
+  if (rejection) {
+    const [headline, detail] = describeRejection(rejection);
+    return {message: [headline, wasUnknown ? `${what}: ${detail}` : detail, "warn"]};
   }
-  settle(outcome, result);
-  return result;
+  if (!response) return {message: [...describeFailure(request, outcome), "warn"]};
+  if (!response.order_id) {
+    // A browser repeats a request whose connection broke, and the repeat finds nothing to cancel.
+    const isCounted = response.canceled >= count;
+    return {message: [isCounted ? `${counted(response.canceled, "order")} canceled` : "The orders are no longer open", what]};
+  }
+  const how = wasUnknown ? "confirmed after a missing response" : `acknowledged in ${latency.toFixed(1)} ms`;
+  const note = `${method === "PATCH" ? "change " : ""}${how}${isRepeat ? " as a repeat, with no second effect" : ""}`;
+  return {order: storeOrder(response), note};
 }
 
-const acceptOrder = (order, latency) =>
-  ({order: storeOrder(order), note: `acknowledged in ${latency.toFixed(1)} ms`});
+/** Show a request until `decide`, which is `submit` or `settle`, has its outcome. Returns the final report. */
+async function follow(request, decide) {
+  const shown = begin("Sent", request.what);
+  const [sentAt, started] = [Date.now(), performance.now()];
+  const outcome = await decide(request, (notice) => {
+    Object.assign(shown, {message: [...notice, "warn"], wasUnknown: true});
+    paintOutcomes();
+  });
+  const latency = performance.now() - started;
+  if (outcome.response && !outcome.wasUnknown) state.latencies = [...state.latencies.slice(-LATENCIES_MAX), [sentAt, latency]];
+  const report = reportOf(request, outcome, latency);
+  end(shown, report);
+  return report;
+}
 
-const noEffect = (what) => ({message: ["The request had no effect", what, "warn"], hadNoEffect: true});
+const send = (request) => follow({...request, page: PAGE}, submit);
 
-async function fetchOrder(orderId) {
-  return storeOrder(await persist(() => call("GET", `/v1/orders/${orderId}`)));
+/** Ask for the outcomes that were unknown when the page was reloaded. */
+export function resumeRequests() {
+  for (const request of takeUnsettled(PAGE)) follow(request, settle);
+}
+
+/** `before` marks the place in the order's history after which the request's own event would be. */
+function aboutOrder(orderId) {
+  const before = {orderSeq: state.orders.get(orderId)?.seq, channelSeq: lastOrderEvent(), time: state.cluster?.time ?? ""};
+  return {path: `/v1/orders/${orderId}`, before};
 }
 
 /** Send a new order, or the change of the order with `orderId`. Returns whether it took effect. */
 export async function sendOrder(what, body, orderId) {
-  const request = orderId ? ["PATCH", `/v1/orders/${orderId}`, body] : ["POST", "/v1/orders", body];
-  const seqBefore = state.orders.get(orderId)?.seq;
-  const resolve = async (deadline) => {
-    if (body.client_order_id) {
-      const order = await findOrder(body.client_order_id, deadline);
-      return order ? {order: storeOrder(order), note: "found by its client order ID"} : noEffect(what);
-    }
-    await awaitDeadline(deadline);
-    const order = await fetchOrder(orderId);
-    const isApplied = ([name, value]) =>
-      name === "expire_at" ? Date.parse(order[name]) === Date.parse(value) : +order[name] === +value;
-    if (Object.entries(body).every(isApplied)) return {order, note: "found changed"};
-    if (order.seq === seqBefore) return noEffect(what);
-    // Another program's change may have followed this one.
-    return {message: ["The request has expired, and the order now has other values", what, "warn"]};
-  };
-  const accept = (order, latency) => {
-    const report = acceptOrder(order, latency);
-    return orderId ? {...report, note: `change ${report.note}`} : report;
-  };
-  return Boolean((await submit(what, request, {accept, resolve})).order);
+  const target = orderId ? {method: "PATCH", ...aboutOrder(orderId)} : {method: "POST", path: "/v1/orders"};
+  return Boolean((await send({...target, body, what})).order);
 }
 
-export function cancelOrder({order_id: orderId}) {
-  const what = `Cancel order ${orderId}`;
-  const resolve = async (deadline) => {
-    if (isOpen(await fetchOrder(orderId))) await awaitDeadline(deadline);
-    const order = await fetchOrder(orderId);
-    return isOpen(order) ? noEffect(what) : {order, note: "found by its order ID"};
-  };
-  return submit(what, ["DELETE", `/v1/orders/${orderId}`], {accept: acceptOrder, resolve});
-}
+export const cancelOrder = ({order_id: orderId}) =>
+  send({method: "DELETE", ...aboutOrder(orderId), what: `Cancel order ${orderId}`});
 
 /** Cancel the open orders of an account, in all instruments or in one. The page has `count` of them. */
 export function cancelAll(what, account, symbol, count) {
-  const scope = {account, ...(symbol && {symbol})};
-  const countOpen = async () => (await persist(() => readAll("orders", {...scope, open: true}))).length;
-  // A browser repeats a request whose connection broke, and the repeat finds nothing to cancel.
-  const accept = ({canceled}) =>
-    ({message: [canceled < count ? "No order is open any more" : `${counted(canceled, "order")} canceled`, what]});
-  const resolve = async (deadline) => {
-    await awaitDeadline(deadline); // Until then, the request could also cancel the user's next order.
-    const left = await countOpen();
-    const headline = left ? `${counted(left, "order")} still open` : "No order is open any more";
-    return {message: [headline, what, left ? "warn" : ""]};
-  };
-  return submit(what, ["POST", "/v1/orders/cancel", scope], {accept, resolve});
+  const body = {account, ...(symbol && {symbol})};
+  const lastOrderId = openOrders().reduce((last, order) => Math.max(last, order.order_id), 0);
+  return send({method: "POST", path: "/v1/orders/cancel", body, what, count, lastOrderId});
 }
 
 function standing(order) {

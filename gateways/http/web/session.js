@@ -1,11 +1,14 @@
 // Logs the user in and out, and keeps the token and the reference data current.
 import {call, isUnknown, login, persist} from "./api.js";
 import {loadTrailingStops} from "./loading.js";
+import {withdrawAfterOutage} from "./outages.js";
 import {doubtUser, loadReferenceData, refreshReferenceData} from "./reference_data.js";
+import {resumeRequests} from "./requests.js";
 import {$, put} from "./rows.js";
 import {restoreSelection} from "./selection.js";
 import {state} from "./state.js";
 import {connect} from "./stream.js";
+import {isStoredRequest} from "./submissions.js";
 
 const RENEW_MS = 300000;
 const REFRESH_MS = 1000;
@@ -14,9 +17,14 @@ const dialog = $("login");
 let isLoggedIn = false;
 let needsPassword = false; // It is false while a stored token is being checked.
 let isLoginWanted = false; // The user has asked for the dialog on the Cluster page.
+let hasResumeFailed = false;
 let isRefreshing = false;
 let onLogin = null;
 let expiresAt = NaN; // The token's expiry, in the venue's time.
+
+/** Whether the page was opened with a token, which the venue is unable to check at present. */
+export const isAwaitingVenue = () =>
+  !state.me && !needsPassword && (hasResumeFailed || Boolean(state.cluster && !state.cluster.leader));
 
 function storeToken({token, expires_at: expiry}) {
   expiresAt = Date.parse(expiry);
@@ -80,6 +88,7 @@ async function enter() {
   showOrHideLogin();
   restoreSelection();
   connect();
+  resumeRequests();
   onLogin();
 }
 
@@ -95,8 +104,13 @@ export function startSession(listener) {
   if (!login.token) return askForLogin();
   const resume = async () => {
     if (needsPassword || isLoggedIn) return; // The token was rejected, and the user has taken over.
-    await renewToken();
-    await enter();
+    try {
+      await renewToken();
+      await enter();
+    } catch (error) {
+      hasResumeFailed = true;
+      throw error;
+    }
   };
   persist(resume).catch(askForLogin);
 }
@@ -110,6 +124,7 @@ dialog.firstElementChild.onsubmit = async (event) => {
     await enter();
   } catch (error) {
     put($("refused"), isUnknown(error) ? "The venue did not respond. Try again." : error.message);
+    withdrawAfterOutage($("refused"), error);
   }
 };
 dialog.oncancel = (event) => event.preventDefault();
@@ -128,7 +143,7 @@ $("toCluster").onclick = () => {
 
 $("logOut").onclick = () => {
   isLoggedIn = false;
-  sessionStorage.clear();
+  for (const name of Object.keys(sessionStorage)) if (!isStoredRequest(name)) sessionStorage.removeItem(name);
   history.replaceState(null, "", location.pathname);
   location.reload();
 };
