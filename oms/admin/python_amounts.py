@@ -14,10 +14,11 @@ from msgspec.structs import astuple
 
 from oms.admin.defined.queries import OpenOrders
 from oms.admin.invalid import of_item, usable
+from oms.client.computed_prices import CountsUnits, UnitPrice
 from oms.client.instrument_units import InstrumentUnits, units_of_scale
 from oms.client.prices import PriceUnits, with_scale
-from oms.client.quantities import QuantityUnits
-from oms.client.unit_errors import integer_money_error, limit_error
+from oms.client.quantities import QuantityUnits, UnitsText
+from oms.client.unit_errors import computed_money_error, integer_money_error, limit_error
 from oms.messages import views
 
 # The function returns the instruments that have fractional quantities, by symbol.
@@ -54,6 +55,8 @@ def read_amounts(values: Mapping[str, object], fractional: ReadFractional) -> di
                 read[name] = _limit(name, amount, fractional)
             elif name in _MONEY and isinstance(amount, int):
                 raise integer_money_error(name, int(amount))
+            elif name in _MONEY and isinstance(amount, CountsUnits | UnitPrice):
+                raise computed_money_error(name, amount)
     if isinstance(shares := values.get("shares"), Mapping):
         read["shares"] = texts = dict(shares)
         for held, qty in shares.items():
@@ -65,7 +68,9 @@ def read_amounts(values: Mapping[str, object], fractional: ReadFractional) -> di
 
 def _is_amount(value: object) -> bool:
     """Zero means the same in every unit, and `fields.parse` handles all other types."""
-    return isinstance(value, int | Decimal) and not isinstance(value, bool) and bool(value)
+    return (
+        isinstance(value, int | Decimal | UnitsText) and not isinstance(value, bool) and bool(value)
+    )
 
 
 def _limit(name: str, limit: int | Decimal, fractional: ReadFractional) -> int | Decimal:

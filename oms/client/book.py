@@ -228,6 +228,8 @@ class OrderTable:
         if order.state is not OrderState.PENDING or order.original is None:
             return o.CancelRejected(**place, order=order, reason=code, exact_reason=exact)
         order.reject_reason, order.exact_reason = code, exact
+        if exact is not None and Tag.REJECT_CODE not in said:
+            said[Tag.REJECT_REASON] = exact
         order.why = (
             "the venue rejected the replace, and the original order is unchanged: "
             + replace_cause_text(order, code, said)

@@ -121,3 +121,33 @@ _MARKED: Final[dict[type, Callable[[_Dynamic], object]]] = {
     float: FloatUnits,
     Decimal: DecimalUnits,
 }
+
+
+class UnitPrice(Decimal):
+    """The price of the smallest quantity of an instrument that has fractional quantities.
+
+    A multiple is such a price too. A sum with another number is ambiguous, because that number may
+    be meant for a whole share.
+    """
+
+    is_ambiguous = False
+
+
+def _keeping_unit(name: str, *, is_sum: bool) -> Callable[[UnitPrice], object]:
+    def method(self: UnitPrice, *others: object, **options: object) -> object:
+        result = getattr(Decimal, name)(self, *others, **options)
+        prices = [one for one in others if isinstance(one, UnitPrice)]
+        if not isinstance(result, Decimal) or (prices and not is_sum):  # A ratio is not a price.
+            return result
+        marked = UnitPrice(result)
+        has_other_unit = is_sum and not prices and any(others)
+        marked.is_ambiguous = has_other_unit or any(one.is_ambiguous for one in (self, *prices))
+        return marked
+
+    return method
+
+
+for _name in ("__mul__", "__rmul__", "__truediv__", "__round__", "__neg__", "__abs__", "quantize"):
+    setattr(UnitPrice, _name, _keeping_unit(_name, is_sum=False))
+for _name in ("__add__", "__radd__", "__sub__", "__rsub__"):
+    setattr(UnitPrice, _name, _keeping_unit(_name, is_sum=True))

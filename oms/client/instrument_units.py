@@ -8,23 +8,24 @@ that may have two meanings raises ValueError, and is never given one of them.
 from decimal import Decimal
 from typing import Final, NamedTuple
 
-from oms.client.computed_prices import factor_of, is_unconverted
+from oms.client.computed_prices import UnitPrice, factor_of, is_unconverted
 from oms.client.prices import (
     NUMBER_MAX,
     PRICE_SCALE,
     Price,
     PriceUnits,
     ScaledPrice,
-    UnitPrice,
     is_integer,
     not_reserved,
     whole_number,
     with_scale,
 )
-from oms.client.quantities import Quantity, QuantityUnits
+from oms.client.quantities import Quantity, QuantityUnits, UnitsText
 from oms.client.unit_errors import (
+    counted_quantity_error,
     counts_units_error,
     integer_price_error,
+    mixed_price_error,
     other_unit_error,
     quantity_error,
 )
@@ -66,6 +67,8 @@ class InstrumentUnits(NamedTuple):
             if isinstance(price, ScaledPrice) and price.quantity_scale != PRICE_SCALE - decimals:
                 raise other_unit_error(name, price.text, int(price), symbol, self.price_unit)
         elif isinstance(price, UnitPrice):
+            if price.is_ambiguous:
+                raise mixed_price_error(name, price, decimals)
             units = PriceUnits(parse_scaled(str(price), PRICE_SCALE))
         elif price and is_integer(price):
             raise integer_price_error(name, price, self.price_unit)
@@ -90,9 +93,11 @@ class InstrumentUnits(NamedTuple):
 
     def read_quantity(self, symbol: str, name: str, qty: Quantity | float) -> int:
         """Convert a quantity to the instrument's smallest units. Raises: ValueError."""
-        if isinstance(qty, str):
+        if isinstance(qty, str) and not isinstance(qty, UnitsText):
             units = self._parse_quantity(name, qty)
-        elif qty and self.quantity_decimals and not isinstance(qty, QuantityUnits):
+        elif isinstance(qty, str) or (
+            qty and self.quantity_decimals and not isinstance(qty, QuantityUnits)
+        ):
             raise self._not_a_quantity(symbol, name, qty)
         else:
             units = whole_number(qty, name)
@@ -102,8 +107,8 @@ class InstrumentUnits(NamedTuple):
         """Return the number of shares for an interface that parses it. Raises: ValueError."""
         if isinstance(qty, QuantityUnits):
             return self.quantity_text(qty)
-        if qty and self.quantity_decimals and is_integer(qty):
-            raise quantity_error(name, qty, symbol, self.quantity_text(1))
+        if qty and self.quantity_decimals and type(qty) not in (str, Decimal):
+            raise self._not_a_quantity(symbol, name, qty)
         return str(qty)
 
     def _parse_quantity(self, name: str, text: str) -> int:
@@ -119,7 +124,7 @@ class InstrumentUnits(NamedTuple):
         try:
             count = whole_number(Decimal(str(qty)), name)
         except ValueError, ArithmeticError:
-            return ValueError(f'{name} must be a number of shares as a string, such as "{qty}"')
+            return counted_quantity_error(name, qty)
         return quantity_error(name, count, symbol, self.quantity_text(1))
 
 

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Final, cast
 
 import msgspec
 
-from oms.client.computed_prices import CountsUnits, compute, factor_of, is_unconverted
+from oms.client.computed_prices import CountsUnits, UnitPrice, compute, factor_of, is_unconverted
 from oms.client.unit_errors import counts_units_error, integer_price_error
 from oms.messages.decimals import fixed_text, parse_scaled
 from oms.messages.printing import price_text
@@ -103,10 +103,6 @@ class ScaledPrice(PriceUnits):
     """A price whose unit is known, so that an instrument with another unit can reject it."""
 
     quantity_scale: int
-
-
-class UnitPrice(Decimal):
-    """The price of the smallest quantity of an instrument that has fractional quantities."""
 
 
 def with_scale(units: int, quantity_scale: int) -> ScaledPrice:

@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping
 from decimal import Decimal
 from typing import Final, SupportsIndex, cast
 
+from oms.client.computed_prices import UnitPrice
 from oms.client.instrument_units import ORDINARY, InstrumentUnits, units_of_scale
 from oms.client.orders import Executed, Order
 from oms.client.prices import (
@@ -18,7 +19,6 @@ from oms.client.prices import (
     Price,
     PriceUnits,
     ScaledPrice,
-    UnitPrice,
     is_integer,
     within_limits,
 )
@@ -94,7 +94,7 @@ class Scales:
             return MARKET
         symbol = symbol.strip()
         units = self.units.get(symbol, ORDINARY)
-        if isinstance(price, float | Decimal):
+        if isinstance(price, float | Decimal) or (isinstance(price, str) and price.isdecimal()):
             self._check_size(symbol, price, former, units)
         if units is not ORDINARY and not is_integer(price) and not isinstance(price, UnitPrice):
             self._check_unit(symbol, name, price, units)
@@ -133,9 +133,9 @@ class Scales:
         return int(self._prices.get(symbol, 0) or self.quoted_price(symbol))
 
     def _check_size(
-        self, symbol: str, price: float | Decimal, former: int, units: InstrumentUnits
+        self, symbol: str, price: float | Decimal | str, former: int, units: InstrumentUnits
     ) -> None:
-        """Python does not let `1.01 * price` be marked, so only its size reveals it."""
+        """Results such as `1.01 * price` and `str(price)` have no mark, but their size tells."""
         size = float(price)
         if size >= _PLACEHOLDER_UNITS / 2 and units.price_decimals:
             for known in (int(former), self._market_price(symbol)):

@@ -42,6 +42,27 @@ def quantity_error(name: str, qty: object, symbol: str, unit: str) -> ValueError
     )
 
 
+def counted_quantity_error(name: str, qty: object) -> ValueError:
+    return ValueError(
+        f'{name}={qty} may count shares or units; pass shares as a string, such as "1.25", or'
+        " QuantityUnits(round(value)) for a result that was computed from returned quantities"
+    )
+
+
+def mixed_price_error(name: str, price: object, decimals: int) -> ValueError:
+    return ValueError(
+        f"{name}={price} is the sum of a price of the smallest quantity and a number in an unknown"
+        f' unit; compute in units, as in order.price + price_units("0.05", {decimals})'
+    )
+
+
+def computed_money_error(name: str, amount: object) -> ValueError:
+    return ValueError(
+        f"{name}={amount} was computed from a price or quantity in units, so it is not an amount of"
+        " the currency; compute it from Decimal(price.text) and a number of shares"
+    )
+
+
 def limit_error(name: str, limit: int, symbol: str, scale: int) -> ValueError:
     return ValueError(
         f"{name}={limit} may count shares, but a quantity limit counts the smallest quantity of"

@@ -198,6 +198,7 @@ def _plan(
         path.mkdir(mode=0o700, exist_ok=True)
     work = tempfile.mkdtemp(dir=copy.work)
     cleanup.callback(shutil.rmtree, work, ignore_errors=True)
+    cleanup.callback(shutil.rmtree, copy.files / folder.relative_to("/"), ignore_errors=True)
     ids, directory = mappable_ids(), directory.resolve(strict=True)
     shared = shared_paths(access.shared)
     home = Path(os.path.expanduser("~")).resolve()  # noqa: PTH111 - a user may have no home

@@ -201,6 +201,15 @@ def test_a_change_whose_response_is_lost_has_its_own_outcome(change, fault):
     assert client.open_orders() == [order]
 
 
+def test_a_rejection_without_an_ouch_code_names_its_own_cause():
+    market = quoted_market()
+    client = market.client("A")
+    order = client.enter("AA", "BUY", 100, "9.50").outcome(1).order
+    market.counterparty.order(order.order_id).reject_replace()
+    with pytest.raises(OrderRejected, match="unchanged: ORDER_NOT_CANCELABLE"):
+        client.replace(order, 100, "9.60").outcome(1)
+
+
 def test_it_does_not_guess():
     market = quoted_market(latency_ms=1)
     client = market.client("A")

@@ -22,7 +22,7 @@ def rig() -> Rig:
     """A session that is live, with an order that rests."""
     rig = Rig()
     rig.connect()
-    rig.enter()
+    rig.session.enter("ALDER", "BUY", 100, "5.10")
     rig.exchange()
     return rig
 

@@ -146,6 +146,28 @@ def test_the_returned_numbers_of_a_fractional_instrument_can_be_sent_back():
         client.enter("AA", "BUY", 200 - order.cum_qty, "11.00")
 
 
+def test_a_number_that_was_computed_in_units_is_not_read_as_shares_or_currency():
+    market = fractional_market(reference_price="12.00")
+    client, admin, other = market.client("A"), market.administrator, market.counterparty
+    order = client.enter("AA", "BUY", "10", "12.00")
+    qty, price = order.order_qty, order.price_decimal
+    for wrong in (qty / 2, qty * Decimal("0.5"), 0.3333 * qty, str(qty), f"{qty}"):
+        with pytest.raises(ValueError, match="may count shares"):
+            client.enter("AA", "BUY", wrong, "12.00")
+        with pytest.raises(InvalidArgument, match="may count shares"):
+            other.bid("AA", [(wrong, "11.00")])
+        with pytest.raises(InvalidField, match=r"may count shares|must be exact"):
+            admin.deposit_shares("A", "AA", wrong)
+    for wrong in (order.price * Decimal(10), price * 10):
+        with pytest.raises(InvalidField, match="not an amount of the currency"):
+            admin.deposit("A", wrong)
+    with pytest.raises(ValueError, match="count price units"):
+        client.enter(*SELL, str(order.price))
+    with pytest.raises(InvalidArgument, match="unknown unit"):
+        other.bid("AA", [("1", price - Decimal("0.05"))])
+    assert client.enter(*SELL, None, terms=Terms(trail=price * Decimal("0.2"))).terms.trail == 240
+
+
 def test_the_administrator_and_the_counterparty_read_numbers_as_the_client_does():
     market = fractional_market(reference_price="12.00")
     admin, other = market.administrator, market.counterparty
