@@ -4,8 +4,7 @@ An exchange collects orders during a halt or a call without matching them, so th
 is left of them when trading resumes is entered at that moment, in the original order.
 """
 
-from collections.abc import Iterator, Sequence
-from itertools import chain
+from collections.abc import Iterator
 from typing import Final
 
 import numpy as np
@@ -53,27 +52,22 @@ def without_momentary_halts(messages: Messages) -> Messages:
     return np.delete(_as_bytes(messages), rows).view(messages.dtype)
 
 
-def with_rows(messages: Messages, places: Sequence[int], rows: Messages) -> Messages:
-    """A copy in which each of the rows precedes the message at its place. The places are sorted."""
-    parts = np.split(_as_bytes(messages), places)
-    pairs = zip(np.split(_as_bytes(rows), len(rows)), parts[1:], strict=True)
-    return np.concatenate([parts[0], *chain.from_iterable(pairs)]).view(messages.dtype)
-
-
-def held_blocks(messages: Messages) -> Iterator[Messages]:
-    """The result of `hold_during_halts` in blocks, so that the whole is never copied."""
-    done, held = 0, None
-    for place in np.flatnonzero(messages["kind"] == Kind.HALT).tolist():
-        state = messages["price"][place]
-        if state == HALTED and held is None:
-            yield from _blocks(messages[done:place])
-            done, held = place, HeldOrders()
-        elif state == RESUMED and held is not None:
-            yield from map(held.play, _blocks(messages[done : place + 1]))
-            yield from _blocks(held.finish(int(messages["time_ns"][place])))
-            done, held = place + 1, None
-    rest = _blocks(messages[done:])
-    yield from rest if held is None else map(held.play, rest)
+def held_blocks(*parts: Messages) -> Iterator[Messages]:
+    """The result of `hold_during_halts` for consecutive parts, which are never copied whole."""
+    held = None
+    for messages in parts:
+        done = 0
+        for place in np.flatnonzero(messages["kind"] == Kind.HALT).tolist():
+            state = messages["price"][place]
+            if state == HALTED and held is None:
+                yield from _blocks(messages[done:place])
+                done, held = place, HeldOrders()
+            elif state == RESUMED and held is not None:
+                yield from map(held.play, _blocks(messages[done : place + 1]))
+                yield from _blocks(held.finish(int(messages["time_ns"][place])))
+                done, held = place + 1, None
+        rest = _blocks(messages[done:])
+        yield from rest if held is None else map(held.play, rest)
 
 
 def _blocks(messages: Messages) -> Iterator[Messages]:

@@ -14,7 +14,7 @@ from typing import Final, NamedTuple
 import numpy as np
 
 from oms.lab.backtest.gaps import silences_of
-from oms.replay.halts import held_blocks, with_rows
+from oms.replay.halts import held_blocks
 from oms.replay.lobster import HALTED, NS, RESUMED, Kind, Messages
 from oms.replay.packets import Integers
 from oms.replay.recording import Recording
@@ -59,13 +59,17 @@ def blocks_with_closures(recorded: Recording) -> Iterator[Messages]:
             _Added(place, end_ns, Signal.CALL),
             _end_of_auction(recorded, times_ns, place, end_ns),
         )
-    if added:
-        added.sort(key=itemgetter(0, 1))
-        messages = with_rows(messages, [one.place for one in added], _messages(messages, added))
-    yield from held_blocks(messages)
+    added.sort(key=itemgetter(0, 1))
     last_ns = recorded.end_ns - recorded.midnight_ns
-    ending = [_Added(0, last_ns, Signal.LAST_QUOTE)] if recorded.lasts_to_final_quote else []
-    yield _messages(messages, [*ending, _Added(0, last_ns + current_ns, Signal.END)])
+    if recorded.lasts_to_final_quote:
+        added.append(_Added(len(messages), last_ns, Signal.LAST_QUOTE))
+    added.append(_Added(len(messages), last_ns + current_ns, Signal.END))
+    parts, done = [], 0
+    for place, time_ns, signal in added:
+        signal_row = np.array([(time_ns, Kind.HALT, -1, 0, 0, signal)], messages.dtype)
+        parts += messages[done:place], signal_row
+        done = place
+    return held_blocks(*parts)
 
 
 def _auctions_after_halts(recorded: Recording, times_ns: Integers) -> Iterator[_Added]:
@@ -101,7 +105,3 @@ def _end_of_auction(recorded: Recording, times_ns: Integers, first: int, start_n
         is_trade = np.isin(kinds[first:stop], (Kind.EXECUTE, Kind.EXECUTE_HIDDEN))
         stop = first + int(is_trade.argmax()) if is_trade.any() else stop
     return _Added(stop, int(times_ns[stop - 1]) if stop > first else start_ns, Signal.OPEN)
-
-
-def _messages(like: Messages, added: list[_Added]) -> Messages:
-    return np.array([(one.time_ns, Kind.HALT, -1, 0, 0, one.signal) for one in added], like.dtype)
