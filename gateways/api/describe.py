@@ -10,6 +10,7 @@ from typing import Final, cast
 from msgspec import convert
 from msgspec.structs import replace
 
+from oms.admin.quantity_limits import is_unbound
 from oms.bounds import EVENT_BYTES
 from oms.gateways.api import contract as c
 from oms.gateways.api import fields, ticks
@@ -51,7 +52,7 @@ from oms.messages.views import AccountView, BookView, InstrumentView, LevelView,
 from oms.messages.words import MONEY_DIGITS
 
 _AVERAGE_DIGITS: Final = 6
-_UNBOUND: Final = 1 << 40  # a limit from here on means that nobody has set one
+
 _AMOUNTS: Final = ("cost", "realised", "unrealised")
 _SHARES: Final = ("qty", "open_buy_qty", "open_sell_qty")  # of a position
 _K = EventKind
@@ -361,12 +362,11 @@ def _limits_used(found: AccountView, names: Names) -> list[c.Limit]:
             ("OPEN_ORDERS", found.live_orders, found.limits.max_open_orders, 0, None),
             ("EXPOSURE", found.exposure, found.limits.max_exposure, MONEY_DIGITS, None),
         ]
-    has_position_limit = 0 < found.long_limit < _UNBOUND or 0 < found.short_limit < _UNBOUND
-    for one in found.positions if has_position_limit else ():
+    for one in found.positions:
         symbol, _, scale = names.label(one.instrument_id)
         view = names.instruments[one.instrument_id]
         long, short = (
-            view.in_shares(limit) if limit < _UNBOUND else 0
+            0 if is_unbound(limit, view) else view.in_shares(limit)
             for limit in (found.long_limit, found.short_limit)
         )
         rows.append(("LONG", one.qty + one.open_buy_qty, long, scale, symbol))
@@ -374,5 +374,5 @@ def _limits_used(found: AccountView, names: Names) -> list[c.Limit]:
     return [
         c.Limit(name, write_decimal(max(0, used), scale), write_decimal(most, scale), symbol)
         for name, used, most, scale, symbol in rows
-        if 0 < most < _UNBOUND and (used > 0 or symbol is None)
+        if most > 0 and (used > 0 or symbol is None)
     ]

@@ -125,7 +125,7 @@ class Administrator(Performer):
                 unit instead.
             short_collateral: Whether a short sale uses buying power, and its proceeds stay
                 reserved. It cannot change while the account has open orders.
-            password: The user's password (default: a generated one).
+            password: The user's password, with at least 8 characters (default: a generated one).
             cancel_on_disconnect: Cancel the open orders of an OUCH or FIX session when it is logged
                 out.
 
@@ -233,7 +233,7 @@ class Administrator(Performer):
             name: The user's name (not case-sensitive). OUCH allows 6 characters, and the other
                 protocols 16.
             accounts: The accounts that the user may trade for. The first is the default account.
-            password: The user's password (default: a generated one).
+            password: The user's password, with at least 8 characters (default: a generated one).
             cancel_on_disconnect: Cancel the open orders of an OUCH or FIX session when it is logged
                 out.
             role: The user's role: admin, risk or read. Only the venue's owner can give a role.
@@ -262,7 +262,7 @@ class Administrator(Performer):
 
         Args:
             user: The user's name (not case-sensitive).
-            password: The user's password (default: a generated one).
+            password: The user's password, with at least 8 characters (default: a generated one).
 
         Returns:
             The `PasswordSet`.
@@ -555,7 +555,7 @@ class Administrator(Performer):
         quantity: str | int | Decimal,
         *,
         key: int = 0,
-        cost: str | int | Decimal = "0",
+        cost: str | int | Decimal | None = None,
     ) -> Posted:
         """Deposit shares into an account, or withdraw shares.
 
@@ -567,7 +567,9 @@ class Administrator(Performer):
             quantity: The number of shares. A negative number is a withdrawal.
             key: An idempotency key. Repeating the command with the same key within seven days has
                 no effect (0: no key).
-            cost: The total cost basis of the deposited shares, in currency units.
+            cost: The total cost basis of the deposited shares, in currency units (default: their
+                value at the last price, or else at the reference price). A deposit with a key
+                requires it.
 
         Returns:
             The `Posted`.

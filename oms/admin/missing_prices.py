@@ -1,15 +1,16 @@
 """Rejects a control that a missing price would defeat. Pure.
 
-A collar needs a last or reference price, and a daily loss limit needs the cost of the shares.
+A collar needs a last or reference price, and profits and loss limits need the cost of the shares.
 Called by the operations that set these, and by the commands that create a venue.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from typing import Final
 
 from oms.admin.invalid import wrong
 from oms.admin.names import BLANKS
 from oms.admin.operation import Facts
+from oms.bounds import MONEY_MAX
 from oms.config import VenueConfig, refused_config
 from oms.messages import admin_commands as ac
 from oms.messages import views
@@ -27,13 +28,22 @@ def check_collar(symbol: str, field: str, *, collar: int, price: int) -> None:
         raise wrong(f"the price collar of {symbol} requires a price", why, field)
 
 
-def check_costs(
-    account: str, commands: Iterable[ac.AdminCommand], max_day_loss: int, field: str
-) -> None:
-    deposits = (one for one in commands if isinstance(one, ac.DepositShares))
-    if max_day_loss and any(one.amount > 0 and not one.cost for one in deposits):
-        why = f"{_HIDES_LOSSES}; deposit them with `oms admin shares` and --cost"
-        raise wrong(f"the shares for {account} require a cost", why, field)
+def current_cost(quantity: int, instrument: views.InstrumentView, field: str) -> int:
+    """Return the cost of shares at the last price, or else at the reference price."""
+    price = instrument.last_price or instrument.reference_price
+    if not price:
+        raise wrong(
+            f"the shares of {instrument.symbol.strip(BLANKS)} require a cost",
+            "the instrument has no last or reference price; set one, or deposit the shares with"
+            " `oms admin shares` and --cost",
+            field,
+        )
+    return min(quantity * price, MONEY_MAX)
+
+
+def check_cost(account: str, cost: int, max_day_loss: int) -> None:
+    if max_day_loss and not cost:
+        raise wrong(f"the shares for {account} require a cost above 0", _HIDES_LOSSES, "cost")
 
 
 def holding_warnings(facts: Facts, command: ac.SetDayLimits) -> tuple[str, ...]:

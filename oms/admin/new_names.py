@@ -12,6 +12,7 @@ from typing import Final
 from oms.admin.invalid import wrong
 from oms.admin.names import BLANKS
 from oms.bounds import FIRM_BYTES
+from oms.config import VenueConfig, refused_config
 from oms.messages.views import FirmView
 
 ALL: Final = "all"
@@ -30,8 +31,8 @@ LIKE_A_DATE: Final = re.compile(
 )
 
 
-def check_new_name(kind: str, name: str, existing: Iterable[str], field: str) -> tuple[str, ...]:
-    """Return a note if an existing name differs only in case. Raises: InvalidField."""
+def check_new_name(kind: str, name: str, existing: Iterable[str], field: str) -> None:
+    """Reject a name that is reserved, or exists in any letter case. Raises: InvalidField."""
     what, known = f"cannot add the {kind}", [one.strip(BLANKS) for one in existing]
     if meaning := _RESERVED.get(kind, {}).get(name):
         why = f"{name!r} is a reserved word, which stands for {meaning} in other operations"
@@ -40,11 +41,31 @@ def check_new_name(kind: str, name: str, existing: Iterable[str], field: str) ->
         raise wrong(what, f"{name!r} cannot be used in a URL", field)
     if name and name in known:
         raise wrong(what, f"{kind} {name} already exists", field)
-    return tuple(
-        f"names are case-sensitive, so {kind} {name} is not the existing {kind} {other}"
-        for other in known
-        if name and other.upper() == name.upper()
-    )
+    for other in known:
+        if name and other.upper() == name.upper():
+            raise wrong(what, _only_in_case(kind, name, other), field)
+
+
+def check_configured_names(config: VenueConfig) -> None:
+    """Reject a new venue's names that differ only in letter case. Raises: SettingsError."""
+    tables = {
+        "instrument": [[one.symbol] for one in config.instruments],
+        "participant": [[name] for name in config.participants],
+        "account": [[one.firm, one.name] for one in config.accounts],
+        "tick table": [[one.name] for one in config.tick_tables],
+        "FIX session": [[one.name] for one in config.fix.sessions],
+    }
+    for kind, rows in tables.items():
+        earlier: dict[str, str] = {}
+        for names in rows:
+            for name in names:
+                if (other := earlier.get(name.upper(), name)) != name:
+                    raise refused_config(_only_in_case(kind, name, other))
+            earlier |= {name.upper(): name for name in names}
+
+
+def _only_in_case(kind: str, name: str, other: str) -> str:
+    return f"{name} differs from the {kind} {other} only in letter case"
 
 
 def account_names(accounts: Iterable[FirmView]) -> set[str]:

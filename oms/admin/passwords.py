@@ -15,6 +15,7 @@ from oms.messages.enums import CredentialKind
 from oms.messages.passwords import PASSWORD_BYTES_MAX, SALT_BYTES, hash_password
 from oms.messages.views import CredentialView
 
+PASSWORD_LENGTH_MIN: Final = 8
 NOT_FOR_OUCH: Final = (
     f", not usable over OUCH, which allows {SOUP_USER_BYTES} characters in a name and"
     f" {SOUP_PASSWORD_BYTES} in a password"
@@ -24,7 +25,15 @@ NOT_FOR_OUCH: Final = (
 def prepare_password(given: str | None) -> Prepared:
     """Hash the given password, or a generated one. This takes tens of milliseconds."""
     password = random_password() if given is None else given
-    _check_text("password", password, PASSWORD_BYTES_MAX, "password")
+    check_password(password)
+    return with_hashes(password)
+
+
+def check_password(password: str, length: int = PASSWORD_BYTES_MAX, more: str = "") -> None:
+    _check_text("password", password, length, "password", more, shortest=PASSWORD_LENGTH_MIN)
+
+
+def with_hashes(password: str) -> Prepared:
     return Prepared(password, _hash(password, is_exact=False), _hash(password, is_exact=True))
 
 
@@ -57,7 +66,8 @@ def check_login(name: str, password: str, *, has_others: bool) -> bool:
     else:
         more = " (this is the limit of OUCH; `oms gateway add` adds FIX, which allows more)"
         _check_text(f"user name {name!r}", name, SOUP_USER_BYTES, "name", more)
-        _check_text("password", password, SOUP_PASSWORD_BYTES, "password", more)
+        if len(password) > SOUP_PASSWORD_BYTES:
+            check_password(password, SOUP_PASSWORD_BYTES, more)
     return len(name) <= SOUP_USER_BYTES and len(password) <= SOUP_PASSWORD_BYTES
 
 
@@ -66,11 +76,13 @@ def is_sent_whole(text: str) -> bool:
     return text.isascii() and text.isprintable() and text == text.strip()
 
 
-def _check_text(what: str, text: str, length: int, field: str, more: str = "") -> None:
-    if not is_sent_whole(text) or not 0 < len(text) <= length:
+def _check_text(
+    what: str, text: str, length: int, field: str, more: str = "", *, shortest: int = 1
+) -> None:
+    if not is_sent_whole(text) or not shortest <= len(text) <= length:
         why = (
-            f"it must have 1 to {length} printable ASCII characters, without leading or trailing"
-            " spaces"
+            f"it must have {shortest} to {length} printable ASCII characters, without leading or"
+            " trailing spaces"
         )
         raise wrong(f"invalid {what}", why + more, field)
 

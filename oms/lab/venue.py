@@ -12,6 +12,7 @@ from typing import Final, NoReturn, Protocol
 
 from oms._core.engine import Clock, Engine, Tape
 from oms.admin.genesis import build_genesis
+from oms.admin.new_names import check_configured_names
 from oms.bounds import BATCH_COMMANDS_MAX, BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.config import VenueConfig
 from oms.errors import CommandRejected
@@ -92,6 +93,7 @@ def open_venue(config: VenueConfig, now_ns: int = START_NS) -> "Venue":
     """A new venue. Passwords are not checked: a hash takes 16 ms. Raises: SettingsError."""
     without = (bytes(SALT_BYTES), bytes(KEY_BYTES))
     entries = build_genesis(config, CLUSTER_ID, now_ns, hashed=lambda _password: without)
+    check_configured_names(config)
     with suppress(MemoryError):  # A failure collects unused markets, which hold their engines.
         return _venue_after(entries, now_ns)
     return _venue_after(entries, now_ns)

@@ -19,6 +19,7 @@ import msgspec
 from oms.admin import reserved_account
 from oms.admin.genesis import genesis_commands, pack_genesis
 from oms.admin.missing_prices import check_configured_prices
+from oms.admin.new_names import check_configured_names
 from oms.admin.samples import with_logins
 from oms.admin.trial import try_genesis
 from oms.bounds import ELECTION_TIMEOUT_MAX_MS, ELECTION_TIMEOUT_MS
@@ -86,6 +87,7 @@ def new_venue(
     genesis = pack_genesis(commands, now_ns)
     try_genesis(genesis)
     check_configured_prices(config)
+    check_configured_names(config)
     beginning = {GENESIS: b"".join(genesis)}
     is_test = is_test or config.test_venue
     beginning |= schedule_files(config, is_test=is_test)

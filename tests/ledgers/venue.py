@@ -35,7 +35,7 @@ from tests.simulation.parties import LoopProcess, NodeProcess
 from tests.simulation.world import MS, NEVER, SECOND
 
 SYMBOL: Final = "OAK"
-PASSWORD: Final = "SECRET"
+PASSWORD: Final = "SECRET12"
 PATIENCE_NS: Final = 10 * SECOND
 CONFIG: Final = VenueConfig(
     instruments=[InstrumentConfig(symbol=SYMBOL, reference_price="128.00", price_collar_bps=0)],

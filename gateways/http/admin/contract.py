@@ -98,6 +98,7 @@ class DirectoryInstrument(msgspec.Struct, frozen=True, kw_only=True):
     symbol: str
     currency: str
     phase: str
+    lasting_halt: str | None
     is_killed: bool
     restrictions: list[str]
     decimals: int
@@ -208,6 +209,27 @@ class OpenOrderPage(msgspec.Struct, frozen=True, kw_only=True):
     """A page of open orders."""
 
     orders: list[OpenOrder]
+    next: str | None
+
+
+class DayTrade(msgspec.Struct, frozen=True, kw_only=True):
+    """A trade of the current trading day, with both accounts."""
+
+    match_id: str
+    time: str
+    symbol: str
+    qty: str
+    price: str
+    value: str
+    buyer: str
+    seller: str
+    is_busted: bool
+
+
+class TradePage(msgspec.Struct, frozen=True, kw_only=True):
+    """A page of trades."""
+
+    trades: list[DayTrade]
     next: str | None
 
 

@@ -10,12 +10,14 @@ from msgspec.structs import asdict
 from oms.admin.default_limits import SIZES
 from oms.admin.defined.limits import DAY_FIELDS, FIELDS
 from oms.admin.defined.sessions import VERSIONS
+from oms.admin.quantity_limits import UNBOUND, is_unbound, shares_per_unit
 from oms.gateways.api.names import Names
 from oms.gateways.api.text import write_decimal
 from oms.gateways.http.admin import contract as a
 from oms.messages import views
 from oms.messages.decimals import RATE_SCALE, rate_text
 from oms.messages.enums import (
+    HaltRank,
     Phase,
     Protocol,
     Restriction,
@@ -27,10 +29,10 @@ from oms.messages.limit_views import DayLimitsView, LimitsView
 from oms.messages.words import MONEY_DIGITS
 
 _BLANKS: Final = " \0"
-_UNBOUND: Final = 1 << 40  # A basic limit from here on, in shares or currency units, is no limit.
 _MS_DIGITS: Final = 6
 _NO_LIMITS: Final = LimitsView(0, 0, 0, 0, 0, 0, 0, 0)
 _OF_SESSIONS: Final = RiskField.ORDER_RATE | RiskField.OPEN_ORDERS
+_LASTING_HALTS: Final[dict[int, str]] = {HaltRank.ALL: "MARKET", HaltRank.NAMED: "INSTRUMENT"}
 _VERSION_NAMES: Final = {int(version): name for name, version in VERSIONS.items()}
 
 
@@ -42,7 +44,15 @@ def unless_0(units: int, digits: int = 0) -> str | None:
     return write_decimal(units, digits) if units else None
 
 
-def of_venue(directory: views.Directory, names: Names) -> a.VenueSettings:
+def strictest_instrument(names: Names) -> views.InstrumentView | None:
+    """Return the instrument in which a quantity limit allows the fewest shares."""
+    listed = (one for one in names.instruments.values() if not one.is_delisted)
+    return min(listed, key=shares_per_unit, default=None)
+
+
+def of_venue(
+    directory: views.Directory, names: Names, strictest: views.InstrumentView | None
+) -> a.VenueSettings:
     """Return the settings that belong to no single instrument, account or user."""
     fees = [
         a.FeeSchedule(
@@ -53,7 +63,10 @@ def of_venue(directory: views.Directory, names: Names) -> a.VenueSettings:
     ]  # fmt: skip
     return a.VenueSettings(
         account_defaults=_account_limits(
-            directory.default_limits, directory.account_defaults, directory.day_limit_defaults
+            directory.default_limits,
+            directory.account_defaults,
+            directory.day_limit_defaults,
+            strictest,
         ),
         session_defaults=_session_limits(directory.session_defaults),
         fee_schedules=fees,
@@ -79,6 +92,7 @@ def of_instrument(view: views.InstrumentView, names: Names) -> a.DirectoryInstru
         symbol=unpadded(view.symbol),
         currency=names.currencies.get(view.currency_id, ""),
         phase=Phase(view.phase).name,
+        lasting_halt=None if view.is_delisted else _LASTING_HALTS.get(view.halt_rank),
         is_killed=view.is_killed,
         restrictions=_restrictions(view.restriction),
         decimals=view.quantity_scale,
@@ -125,8 +139,12 @@ def _fix_settings(view: views.SessionView) -> a.FixSettings:
     )
 
 
-def of_account(view: views.AccountView, names: Names) -> a.AccountLimits:
-    limits = _account_limits([getattr(view, name) for name in SIZES], view.limits, view.day_limits)
+def of_account(
+    view: views.AccountView, names: Names, strictest: views.InstrumentView | None
+) -> a.AccountLimits:
+    limits = _account_limits(
+        [getattr(view, name) for name in SIZES], view.limits, view.day_limits, strictest
+    )
     own = view.limits.own if view.limits else 0
     follows = [name for name, bit in FIELDS.items() if not bit & own]
     follows += [name for name, bit in DAY_FIELDS.items() if not bit & view.day_limits.own]
@@ -155,17 +173,21 @@ def _session_limits(limits: LimitsView | None) -> a.SessionLimits:
 
 
 def _account_limits(
-    sizes: list[int], limits: LimitsView | None, day: DayLimitsView
+    sizes: list[int],
+    limits: LimitsView | None,
+    day: DayLimitsView,
+    strictest: views.InstrumentView | None,
 ) -> a.RiskLimits:
-    def size(units: int, digits: int = 0) -> str | None:
-        return write_decimal(units, digits) if units < _UNBOUND * 10**digits else None
+    def size(units: int) -> str | None:
+        return None if is_unbound(units, strictest) else str(units)
 
     max_order_qty, max_order_value, long_limit, short_limit = sizes
     limits = limits or _NO_LIMITS
+    has_value_limit = max_order_value < UNBOUND * 10**MONEY_DIGITS
     return a.RiskLimits(
         **asdict(_session_limits(limits)),
         max_order_qty=size(max_order_qty),
-        max_order_value=size(max_order_value, MONEY_DIGITS),
+        max_order_value=write_decimal(max_order_value, MONEY_DIGITS) if has_value_limit else None,
         long_limit=size(long_limit),
         short_limit=size(short_limit),
         max_exposure=unless_0(limits.max_exposure, MONEY_DIGITS),

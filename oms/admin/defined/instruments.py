@@ -157,7 +157,7 @@ class AddInstrument(_Parameters, Operation[InstrumentAdded], frozen=True, kw_onl
     def plan(self, facts: Facts) -> Plan[InstrumentAdded]:
         directory, defaults = facts.directory, InstrumentConfig(self.symbol)
         symbols = (one.symbol for one in directory.instruments)
-        notes = check_new_name("instrument", self.symbol, symbols, "symbol")
+        check_new_name("instrument", self.symbol, symbols, "symbol")
         phase = _market_phase(directory) if self.phase is None else phase_named(self.phase)
         config = InstrumentConfig(
             symbol=self.symbol,
@@ -181,7 +181,7 @@ class AddInstrument(_Parameters, Operation[InstrumentAdded], frozen=True, kw_onl
             raise wrong("cannot add the instrument", str(error), field) from error
         others = directory.instruments[: None if self.phase is None else SAMPLE_SIZE]
         collar = command.price_collar_bps or command.price_collar_ticks
-        notes += _unit_notes(self.symbol, self.decimals)
+        notes = _unit_notes(self.symbol, self.decimals)
         notes += instrument_notes(self.symbol, others, has_collar=bool(collar))
         check_collar(self.symbol, "reference_price", collar=collar, price=command.reference_price)
         if phase in halt_notes.HALTS:
@@ -397,6 +397,8 @@ class SetTickTable(Operation[Result], frozen=True, kw_only=True):
     def plan(self, facts: Facts) -> Plan[Result]:
         tables = facts.directory.tick_tables
         known = {table.name.strip(BLANKS): table.table_id for table in tables}
+        if self.name not in known:
+            check_new_name("tick table", self.name, known, "name")
         number = known.get(self.name, len(tables) + 1)
         with usable("invalid tick table", "name"):
             set_table(number, self.name, ["0:1"])

@@ -8,7 +8,6 @@ from oms.admin.default_limits import SIZES, reach_notes
 from oms.admin.fields import I64_MAX, U32_MAX, described, nothing_named
 from oms.admin.instruments import UNSIGNED
 from oms.admin.invalid import usable, wrong
-from oms.admin.limits_and_fees import smallest_units
 from oms.admin.missing_prices import holding_warnings
 from oms.admin.names import BLANKS, Names, units
 from oms.admin.new_names import DEFAULT
@@ -23,12 +22,13 @@ from oms.admin.operation import (
     Role,
     one_step,
 )
+from oms.admin.quantity_limits import allowed_text, unusual_groups
 from oms.admin.short_sales import ShortCollateral, collateral_notes
 from oms.admin.wanted import rows_named_by
 from oms.bounds import LIMIT_WINDOW_MAX_NS, ORDER_RATE_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
-from oms.messages.decimals import quantity_text, to_money
+from oms.messages.decimals import to_money
 from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import DayLimit, DaySetting, LimitOption, RiskField, RiskScope, ShortSale
 from oms.messages.limit_views import LimitsView
@@ -459,15 +459,12 @@ def trip_line(account: views.AccountView) -> str:
 
 
 def unit_notes(limits: Iterable[int | None], directory: views.Directory) -> tuple[str, ...]:
-    """Explain what the first given quantity limit allows where quantities are not plain shares."""
-    limit = next((limit for limit in limits if limit), None)
-    if limit is None:
-        return ()
-    notes = [smallest_units(limit, directory.instruments)]
-    for one in [one for one in directory.instruments if one.new_shares != one.old_shares][:1]:
-        allowed = quantity_text(one.in_shares(limit), one.quantity_scale)
-        notes.append(
-            f"quantity limits count shares as they were before all splits: {limit:,} allows"
-            f" {allowed} {one.symbol.strip(BLANKS)}"
-        )
-    return tuple(filter(None, notes))
+    """Explain what the given quantity limits allow where quantities are not plain shares."""
+    given, notes = dict.fromkeys(limit for limit in limits if limit), []
+    for symbols, one in unusual_groups(directory.instruments).items() if given else ():
+        rules = ["each instrument's smallest unit"] if one.quantity_scale else []
+        if one.new_shares != one.old_shares:
+            rules.append("shares as they were before all splits")
+        allowed = ", ".join(f"{limit:,} allows {allowed_text(limit, one)}" for limit in given)
+        notes.append(f"quantity limits count {', and '.join(rules)}: {allowed} {symbols}")
+    return tuple(notes)

@@ -23,7 +23,7 @@ from oms.admin.fields import I64_MAX, described
 from oms.admin.genesis import add_account
 from oms.admin.instruments import UNSIGNED, ascii_name
 from oms.admin.invalid import of_item, usable, wrong
-from oms.admin.missing_prices import check_costs
+from oms.admin.missing_prices import current_cost
 from oms.admin.missing_protections import account_notes, compared_accounts
 from oms.admin.names import BLANKS, Names, quantity_of
 from oms.admin.new_names import account_names, check_new_name, default_account_name, likely_accounts
@@ -73,20 +73,20 @@ class AddParticipant(Operation[ParticipantAdded], frozen=True, kw_only=True):
         return rows_named_by(self, participants=[self.name])
 
     def plan(self, facts: Facts) -> Plan[ParticipantAdded]:
-        number, step, notes = _participant_step(facts.names, self.name, "name")
-        return Plan([step], ParticipantAdded(participant_id=number, notes=notes))
+        number, step = _participant_step(facts.names, self.name, "name")
+        return Plan([step], ParticipantAdded(participant_id=number))
 
 
-def _participant_step(names: Names, name: str, field: str) -> tuple[int, Step, tuple[str, ...]]:
+def _participant_step(names: Names, name: str, field: str) -> tuple[int, Step]:
     known = names.participants()
-    notes = check_new_name("participant", name, known.values(), field)
+    check_new_name("participant", name, known.values(), field)
     with usable("cannot add the participant", field):
         encoded = ascii_name(name, "participant", USER_NAME_BYTES_MAX)
         if name.isdigit():
             raise ValueError(f"the name {name} must not consist only of digits")
     number = counts_of(names.directory).participants + 1
     command = ac.AddParticipant(*UNSIGNED, number, encoded)
-    return number, Step([command], f"added participant {number} {name}"), notes
+    return number, Step([command], f"added participant {number} {name}")
 
 
 class AccountAdded(Result, frozen=True, kw_only=True):
@@ -147,8 +147,8 @@ class AddAccount(Operation[AccountAdded], frozen=True, kw_only=True):
         """Plan the account and its cash, for a participant that need not exist yet."""
         directory = facts.directory
         taken = [text for view in directory.accounts for text in (view.firm, view.name)]
-        notes = check_new_name("account", self.account, taken, "account")
-        notes += check_new_name("account", self.name, taken, "name")
+        check_new_name("account", self.account, taken, "account")
+        check_new_name("account", self.name, taken, "name")
         with usable("invalid cash", "cash"):
             cash = to_money(self.cash, "cash")
         for totals in facts.views(views.Totals):
@@ -177,7 +177,7 @@ class AddAccount(Operation[AccountAdded], frozen=True, kw_only=True):
         if cash:
             sentence = f"deposited {to_text(cash)} into account {self.account}"
             steps.append(Step([ac.DepositCash(*UNSIGNED, number, cash)], sentence))
-        notes += unit_notes([added.max_order_qty], directory)
+        notes = unit_notes([added.max_order_qty], directory)
         notes += collateral_notes(
             directory,
             directory.account_defaults,
@@ -298,12 +298,11 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
         firm = self._default_account(facts.directory) if self.account is None else self.account
         participant = user if self.participant is None else self.participant
         steps: list[Step] = []
-        notes: tuple[str, ...] = ()
         if participant in names.participants().values() or (self.participant or "").isdigit():
             participant_id = names.participant_id(participant)
             owner = names.participant_label(participant_id)
         else:
-            participant_id, step, notes = _participant_step(names, participant, "participant")
+            participant_id, step = _participant_step(names, participant, "participant")
             steps.append(step)
             owner = f"participant {participant}"
         account = views.FirmView(counts_of(facts.directory).accounts + 1, participant_id, firm)
@@ -319,11 +318,8 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
             facts, self.name, participant_id, [account], owner=owner,
             cancel_on_disconnect=self.cancel_on_disconnect,
         )  # fmt: skip
-        notes += of_account.details.notes
         if self.cancel_on_disconnect:
             check_disconnect(steps, user)
-        commands = (command for step in steps for command in step.commands)
-        check_costs(firm, commands, facts.directory.day_limit_defaults.max_day_loss, "shares")
         added = TraderAdded(
             user_id=counts_of(facts.directory).users + 1,
             user=user,
@@ -331,7 +327,7 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
             account=firm,
             account_id=account.account_id,
             participant_id=participant_id,
-            notes=notes,
+            notes=of_account.details.notes,
         )
         return Plan(steps, added)
 
@@ -356,7 +352,7 @@ class AddTrader(Operation[TraderAdded], frozen=True, kw_only=True):
                 for totals in facts.views(views.Totals):
                     issued = totals.shares_issued.get(one.instrument_id, 0)
                     _check_total(issued + quantity, f"{symbol} shares", "shares")
-            cost = min(quantity * (one.last_price or one.reference_price), MONEY_MAX)
+                cost = current_cost(quantity, one, "shares")
             command = ac.DepositShares(
                 *UNSIGNED, account.account_id, one.instrument_id, quantity, cost=cost
             )

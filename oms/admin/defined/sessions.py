@@ -297,8 +297,11 @@ def _free_name(name: str, session: views.SessionView, names: Names) -> str:
     with usable(what, "name"):
         ascii_name(name, "name", _NAME_BYTES_MAX.get(Protocol(session.protocol), 0))
     for other in names.directory.sessions:
-        if (other.name.strip(BLANKS), other.protocol) == (name, session.protocol):
-            raise wrong(what, f"session {other.session_id} is already named {name}", "name")
+        taken = other.name.strip(BLANKS)
+        is_rival = other.protocol == session.protocol and other.session_id != session.session_id
+        if is_rival and taken.upper() == name.upper():
+            why = f"session {other.session_id} is already named {taken}"
+            raise wrong(what, why if taken == name else f"{why}, in other letter case", "name")
     for user in names.directory.users:
         if user.user_id != session.user_id and user.name.strip(BLANKS) == name.upper():
             raise wrong(what, f"{name} is the name of another user", "name")

@@ -32,7 +32,11 @@ NewName = Annotated[
     ),
 ]
 Password = Annotated[
-    str, described("The user's password (default: a generated one).", is_secret=True)
+    str,
+    described(
+        "The user's password, with at least 8 characters (default: a generated one).",
+        is_secret=True,
+    ),
 ]
 GeneratedPassword = Annotated[
     str | None, Meta(description="The generated password. It is not shown again.")

@@ -10,6 +10,7 @@ from typing import Final
 
 from oms.admin.importing.sheet import Sheet, shown
 from oms.admin.names import BLANKS, Names
+from oms.admin.passwords import check_password
 from oms.datafiles.text import DELIMITERS
 from oms.messages import views
 
@@ -148,6 +149,7 @@ def _password(text: str) -> str:
         raise ValueError("the password must consist of printable ASCII characters")
     if _SCIENTIFIC.fullmatch(text) or re.fullmatch(r"#([A-Z/0]+[!?]|N/?[AVDB]|#+)|Err:\d+", text):
         raise ValueError("the cell has an error value or a rounded number; enter it as text")
+    check_password(text)
     return text
 
 

@@ -8,6 +8,7 @@ from oms.admin.deficits import deficits
 from oms.admin.defined.controls import restriction_names
 from oms.admin.defined.limits import trip_line
 from oms.admin.names import money_text
+from oms.admin.quantity_limits import allowed_text, unusual_groups
 from oms.cli.tables import table
 from oms.messages import views
 from oms.messages.decimals import to_text
@@ -58,8 +59,12 @@ def _sizes(directory: views.Directory, accounts: dict[str, views.AccountView]) -
     rows = {"default": directory.default_limits} if directory.default_limits else {}
     for firm, one in accounts.items():
         rows[firm] = [one.max_order_qty, one.max_order_value, one.long_limit, one.short_limit]
+    unusual = unusual_groups(directory.instruments)
     for name, (qty, value, long, short) in rows.items():
         made.add_row(name, to_text(value), f"{qty:,}", f"{long:,}", f"{short:,}")
+        for symbols, item in unusual.items():
+            sizes = (allowed_text(size, item) for size in (qty, long, short))
+            made.add_row(f"{name} in {symbols}", to_text(value), *sizes)
     return made
 
 

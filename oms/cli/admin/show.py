@@ -16,9 +16,10 @@ from rich.table import Table
 from oms.admin import fields
 from oms.admin.deficits import deficits
 from oms.admin.defined import queries
-from oms.admin.defined.limits import trip_line, unit_notes
+from oms.admin.defined.limits import trip_line
 from oms.admin.defined.queries import plain, plain_fields
 from oms.admin.operation import Query
+from oms.admin.quantity_limits import allowed_text, unusual_groups
 from oms.cli.admin.administrator import ask, directory_of
 from oms.cli.admin.directory_tables import currency_names, directory_tables
 from oms.cli.admin.generated import Values, command_function
@@ -132,14 +133,13 @@ def _show_account(asked: _Asked[queries.GetAccount], found: views.AccountView) -
         money.add_row(
             codes[balance.currency_id] or "-", *(_texts().money(amount) for amount in amounts)
         )
-    units = "\n".join(unit_notes([found.max_order_qty], directory))
-    limits = table("", columns, caption=units)
-    limits.add_row(
-        _texts().money(found.max_order_value),
-        f"{found.max_order_qty:,}",
-        f"{found.long_limit:,}",
-        f"{found.short_limit:,}",
-    )
+    unusual = unusual_groups(directory.instruments)
+    limits = table("", ("in", *columns) if unusual else columns)
+    value = _texts().money(found.max_order_value)
+    sizes = found.max_order_qty, found.long_limit, found.short_limit
+    for group, one in unusual.items():
+        limits.add_row(group, value, *(allowed_text(size, one) for size in sizes))
+    limits.add_row(*(["others"] if unusual else []), value, *(f"{size:,}" for size in sizes))
     positions = table("", ("instrument", "position", "open buys", "open sells", "held"))
     profit = table("", ("instrument", "cost", "average", "realised", "unrealised", "in"))
     for item in found.positions:

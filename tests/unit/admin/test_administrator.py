@@ -72,10 +72,10 @@ def test_a_new_trader_can_trade_at_once(market, admin):
 
 def test_a_trader_joins_an_existing_participant_and_keeps_a_given_password_secret(admin):
     before = admin.directory().participants
-    added = admin.add_trader("OTTO", participant="NORTH", account="O1", password="sesame")
+    added = admin.add_trader("OTTO", participant="NORTH", account="O1", password="opensesame")
     assert admin.directory().participants == before
     assert (added.participant_id, added.password) == (2, None)
-    assert "sesame" not in repr(added)
+    assert "opensesame" not in repr(added)
 
 
 def test_one_order_is_canceled_by_its_id(market, admin):
@@ -291,7 +291,9 @@ def test_a_market_has_no_reset_and_no_api_keys(admin):
 
 
 def test_a_secret_is_in_no_fingerprint_or_command_line():
-    one, other = (AddTrader(name="NORA", cash="5", password=text) for text in ("first", "second"))
+    one, other = (
+        AddTrader(name="NORA", cash="5", password=text) for text in ("first one", "second one")
+    )
     assert fields.fingerprint(one) == fields.fingerprint(other)
     assert fields.fingerprint(one) != fields.fingerprint(AddTrader(name="NORA", cash="5"))
     assert fields.command_line(one) == "oms admin trader add NORA --cash 5 --password-stdin"

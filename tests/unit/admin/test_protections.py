@@ -14,6 +14,7 @@ from oms.config import RiskConfig, SettingsError, UserConfig, VenueConfig, load
 from oms.config.fix import FixConfig, FixSessionConfig
 from oms.config.venue_kind import RESET_FILE
 from oms.lab import Market
+from oms.local import LocalVenue
 from oms.local.health import Health, NodeHealth, Verdict
 from oms.messages import link
 from oms.messages.enums import SessionOption
@@ -71,7 +72,7 @@ def test_a_new_instrument_names_what_it_lacks(phase):
     admin = ImportVenue(CONFIG).admin
     (note,) = admin.add_instrument("A", reference_price="25", phase=phase).notes
     assert note.startswith("A lacks what other instruments have: a price collar")
-    safe = {"reference_price": 25, "price_collar_ticks": 9, "phase": phase}
+    safe = {"reference_price": "25", "price_collar_ticks": 9, "phase": phase}
     assert admin.add_instrument("B", **safe).notes == ()
     admin.set_bands("ABC", static=500)
     assert admin.add_instrument("C", **safe).notes == (
@@ -110,23 +111,55 @@ def test_a_collar_requires_a_price():
         admin.set_last_price("NEW", 0)
 
 
-def test_a_loss_limit_requires_the_cost_of_shares(tmp_path):
+def test_a_loss_limit_requires_the_cost_of_shares():
     venue = ImportVenue(CONFIG)
     admin, rejected = venue.admin, partial(pytest.raises, SettingsError, match="require a cost")
     admin.set_risk(account="default", day_loss_from_close=False)
-    admin.deposit_shares("HOUS", "ABC", 10)
+    admin.deposit_shares("HOUS", "ABC", 10, cost="0")
     (warning,) = admin.set_risk(account="HOUS", max_day_loss="5000").notes
     assert "shares of HOUS have no cost" in warning
     with rejected():
-        admin.deposit_shares("HOUS", "ABC", 10)
+        admin.deposit_shares("HOUS", "ABC", 10, cost="0")
     admin.deposit_shares("HOUS", "ABC", -10)
     admin.deposit_shares("HOUS", "ABC", 10, cost="1000")
-    admin.set_risk(account="default", max_day_loss="5000")
+
+
+def test_deposited_shares_have_their_cost_or_the_current_price(tmp_path):
+    venue = ImportVenue(CONFIG)
+    admin, rejected = venue.admin, partial(pytest.raises, SettingsError, match="requires? a cost")
     admin.add_instrument("NEW")
+    with rejected():
+        admin.deposit_shares("HOUS", "NEW", 1)
     with rejected():
         admin.add_trader("TOM", shares={"NEW": 1})
     assert "require a cost" in errors(venue, tmp_path, "name,shares\nTOM,NEW=1\n")
     admin.add_trader("LENA", shares={"ABC": 1})
+    admin.set_instrument("NEW", reference_price="7")
+    admin.deposit_shares("HOUS", "NEW", 10)
+    admin.set_last_price("NEW", "9")
+    admin.deposit_shares("HOUS", "NEW", 100)
+    with rejected():
+        admin.deposit_shares("HOUS", "NEW", 1, key=5)
+    assert not admin.deposit_shares("HOUS", "NEW", 1, key=5, cost="3").is_repeat
+    admin.set_last_price("NEW", "11")
+    assert admin.deposit_shares("HOUS", "NEW", 1, key=5, cost="3").is_repeat
+    position = admin.account("HOUS").positions[-1]
+    assert (position.qty, position.cost) == (111, (70 + 900 + 3) * 10_000)
+
+
+@pytest.mark.parametrize(
+    ("table", "twin"),
+    [
+        ("instruments", replace(CONFIG.instruments[0], symbol="abc")),
+        ("participants", CONFIG.participants[0].lower()),
+        ("accounts", replace(CONFIG.accounts[0], firm="hous")),
+    ],
+    ids=["instrument", "participant", "account"],
+)
+def test_a_new_venue_has_no_names_that_differ_only_in_case(tmp_path, table, twin):
+    config = replace(CONFIG, **{table: [*getattr(CONFIG, table), twin]})
+    with pytest.raises(SettingsError, match="only in letter case"):
+        LocalVenue.format(tmp_path / "venue", config)
 
 
 def test_a_configuration_requires_the_prices_of_its_controls():

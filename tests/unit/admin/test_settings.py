@@ -83,9 +83,26 @@ def test_a_configured_instrument_named_all_is_told_from_the_keyword():
     assert {one.phase for one in admin.directory().instruments} == {Phase.CLOSED}
 
 
-def test_a_name_that_differs_only_in_case_is_pointed_out(admin):
-    assert "existing instrument ALDER" in admin.add_instrument("alder").notes[0]
-    assert "existing participant NORTH" in admin.add_participant("north").notes[0]
+def test_a_name_that_differs_only_in_case_is_rejected(admin):
+    admin.set_tick_table("CENTS", ["0:0.01"])
+    admin.add_account("LONG", participant="NORTH", name="Long name")
+    admin.add_session("GUEST", name="DESK")
+    before = admin.directory().version
+    for add in (
+        lambda: admin.add_instrument("alder"),
+        lambda: admin.add_participant("north"),
+        lambda: admin.add_account("gst", participant="NORTH"),
+        lambda: admin.add_account("NEW", participant="NORTH", name="gst"),
+        lambda: admin.add_account("NEW", participant="NORTH", name="LONG NAME"),
+        lambda: admin.add_trader("NORA", account="gst"),
+        lambda: admin.add_trader("NORA", participant="North"),
+        lambda: admin.set_tick_table("cents", ["0:0.01"]),
+        lambda: admin.add_session("GUEST", name="desk"),
+    ):
+        with pytest.raises(InvalidField, match="letter case"):
+            add()
+    assert admin.directory().version == before
+    admin.set_session("DESK", name="Desk")
 
 
 def test_errors_and_notes_name_methods_and_arguments(admin):

@@ -38,7 +38,7 @@ SAVED = {
 }
 THREE = (
     "name,participant,cash,shares,password\n"
-    "NORA,DESK,100,ALDER=5 ELM=6,\nNORAH,DESK,200,ELM=1,Sesame\nNORA.LONGER,,0,,\n"
+    "NORA,DESK,100,ALDER=5 ELM=6,\nNORAH,DESK,200,ELM=1,OpenSesame\nNORA.LONGER,,0,,\n"
 )
 STEPS_OF_THREE = 1 + 13 + 11 + 8  # These are the login and the commands of each row.
 
@@ -94,8 +94,8 @@ def test_a_second_run_finishes_on_another_day_with_another_leader(step, tmp_path
     assert "did not set" not in str(venue.run(tmp_path, THREE))
     assert venue.members() == expected.members()
     for one in saved(tmp_path / "out.csv"):
-        assert venue.accepts(one["name"], one["password"] or "Sesame")
-    assert "Sesame" not in (tmp_path / "out.csv").read_text()
+        assert venue.accepts(one["name"], one["password"] or "OpenSesame")
+    assert "OpenSesame" not in (tmp_path / "out.csv").read_text()
 
 
 @pytest.mark.parametrize("is_failover", [False, True])
@@ -204,6 +204,7 @@ def test_every_error_is_reported_with_its_row(tmp_path):
         ("name,participant\nA,1", "write a name"),
         ("name,cash\nA,5\nInsgesamt,5", "appears to be a total"),
         ("name,cash\nA,5\nB,5\nC,5\nRazem,15", "total of the rows above"),
+        ("name,password\nA,1234567", "must have 8 to"),
         ("name,password\nA,#NV", "error value"),
         ("name,password\nA,#N/A", "error value"),
         ('name,account,cash\nA,"A,1\nB,B,1', "not closed"),

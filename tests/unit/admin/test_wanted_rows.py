@@ -1,5 +1,6 @@
 """An operation or query has the same outcome with its wanted rows as with the whole directory."""
 
+import msgspec
 import pytest
 
 from oms.admin import InvalidField, fields
@@ -104,19 +105,26 @@ class Venue(ImportVenue):
         super().__init__()
         admin = self.admin
         admin.add_currency("USD")
-        admin.add_participant("north")
-        admin.add_account("gst", participant="north", name="LONG NAME")
+        self.add_in_lower_case("add-participant", "name", b"north", name="NEW")
+        values = {"account": "NEW", "participant": "north", "name": "LONG NAME"}
+        self.add_in_lower_case("add-account", "firm", b"gst", **values)
         admin.add_trader("NORA")
         admin.add_session("NORA", name="DESK")
         admin.add_session("GUEST", name="2")
         admin.disable_user("MAKE1")
-        admin.add_instrument("oak")
+        self.add_in_lower_case("add-instrument", "symbol", b"oak", symbol="NEW")
         admin.add_instrument("FINE", decimals=2, reference_price="10")
         admin.set_tick_table("CENTS", ["0:0.01"])
         admin.set_phase("CEDAR", "VOLATILITY_AUCTION")
         admin.set_phase("ELM", "HALTED")
         admin.split("ELM", "3:1")
         for command in self.outcome(OPERATIONS["add-api-key"](user="NORA"), None).commands:
+            self.session().execute(command)
+
+    def add_in_lower_case(self, operation, field, text, /, **values):
+        """Only an earlier release can have added such a name."""
+        first, *others = self.outcome(OPERATIONS[operation](**values), None).commands
+        for command in (msgspec.structs.replace(first, **{field: text}), *others):
             self.session().execute(command)
 
     def outcome(self, definition, wanted):

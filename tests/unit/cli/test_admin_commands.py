@@ -54,10 +54,10 @@ def test_a_trader_is_added_with_shares_of_several_instruments(venue):
     assert "SYMBOL=QUANTITY" in refused(*line, "ELM")
     assert "SYMBOL=QUANTITY" in refused(*line, "ALDER=6")
     assert venue.submitted == []
-    printed = admin(*line, "ELM=7", "--password-stdin", stdin="sesame\n")
+    printed = admin(*line, "ELM=7", "--password-stdin", stdin="opensesame\n")
     assert "deposited 5 ALDER into account NORA" in printed
     assert "deposited 7 ELM into account NORA" in printed
-    assert "sesame" not in printed
+    assert "opensesame" not in printed
     assert "password" not in printed
 
 

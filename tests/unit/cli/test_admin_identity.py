@@ -41,7 +41,7 @@ def test_a_password_takes_the_place_of_all_before(venue: FakeVenue) -> None:
     open_sessions(session(venue), FIX)
     made_up = re.compile(r"password (\w{10}) ")
     before = ""
-    for given in ("Short", LONG, "", "Again", LONG, "Other"):
+    for given in ("Shortest", LONG, "", "OnceAgain", LONG, "AnotherOne"):
         words = ("--password-stdin",) if given else ()
         said = admin("user", "password", "guest", *words, stdin=f"{given}\n")
         password = given or made_up.search(said)[1]
@@ -61,12 +61,12 @@ def test_a_password_takes_the_place_of_all_before(venue: FakeVenue) -> None:
 def test_a_password_that_nobody_could_send_is_refused(venue: FakeVenue) -> None:
     """Where OUCH alone is spoken its ten characters are all there is."""
     line = ("user", "password", "GUEST", "--password-stdin")
-    assert "1 to 10 printable ASCII" in (said := refused(*line, stdin=LONG))
+    assert "8 to 10 printable ASCII" in (said := refused(*line, stdin=LONG))
     assert "oms gateway add" in said
     assert LONG not in said
     open_sessions(session(venue), FIX)
-    for bad in ("", "a\tb", "schön", "x" * 1025):
-        assert "1 to 1024 printable ASCII" in refused(*line, stdin=f"{bad}\n")
+    for bad in ("", "x", "x" * 7, "with\ta tab", "sehr schön", "x" * 1025):
+        assert "8 to 1024 printable ASCII" in refused(*line, stdin=f"{bad}\n")
     assert "there is no user 'NOBODY'" in refused("user", "password", "NOBODY")
     assert not [item for item in venue.submitted if isinstance(item, SetCredential)]
 
@@ -81,11 +81,11 @@ def test_a_login_that_ouch_has_no_room_for_is_for_fix(venue: FakeVenue) -> None:
     assert "not usable over OUCH" in admin(*line, stdin=LONG)
     assert lets_in(venue, "student-number-1", Protocol.FIX, LONG)
     assert not lets_in(venue, "student-number-1", Protocol.OUCH, LONG)
-    said = admin("user", "add", "anna", "--account", "GST", "--password-stdin", stdin="Pw\n")
+    said = admin("user", "add", "anna", "--account", "GST", "--password-stdin", stdin="Password\n")
     assert "not usable over OUCH" not in said
     for protocol in (Protocol.FIX, Protocol.OUCH):
-        assert lets_in(venue, "ANNA", protocol, "Pw")
-    assert not lets_in(venue, "ANNA", Protocol.FIX, "pw")
+        assert lets_in(venue, "ANNA", protocol, "Password")
+    assert not lets_in(venue, "ANNA", Protocol.FIX, "password")
 
 
 KEY = "19bf44096984cdfe8541bac167dc3b96c85086aa30b6b6cb0c5c38ad703166e1"

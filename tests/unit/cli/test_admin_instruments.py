@@ -1,5 +1,7 @@
 """Instruments that are added while the venue runs, and limits of their quantities, as typed."""
 
+import re
+
 import pytest
 
 from oms.messages.admin_commands import EndDay, SetPhase
@@ -65,7 +67,8 @@ def test_whoever_types_a_limit_hears_what_it_counts() -> None:
     assert "each instrument's smallest unit: 100 allows 1 COIN\n" in said
     assert "smallest unit: 10 allows 0.1 COIN\n" in admin(*limit)
     assert "2,500 allows 25 COIN\n" in admin("set-risk", "--account", "GST", "--long-limit", "2500")
-    assert "10 allows 0.1 COIN" in admin("show", "account", "GST")
+    assert re.search(r"COIN +\S+ +0.1 +25 ", admin("show", "account", "GST"))
+    assert re.search(r"GST in COIN +\S+ +0.1 +25 ", admin("show", "risk"))
 
 
 @pytest.mark.usefixtures("venue")
@@ -76,6 +79,6 @@ def test_limits_go_with_a_split() -> None:
     for typed in (("phase", "ALDER", "HALTED"), ("split", "ALDER", "3:1")):
         admin(*typed)
     assert "as they were before all splits: 100 allows 300 ALDER\n" in admin(*limit)
-    assert "100 allows 300 ALDER" in admin("show", "account", "GST")
+    assert re.search(r"ALDER +\S+ +300 .*\n *others +\S+ +100 ", admin("show", "account", "GST"))
     admin("split", "ALDER", "1:3")
     assert "splits" not in admin(*limit)

@@ -74,7 +74,7 @@ def test_a_negative_amount_is_an_amount(venue: FakeVenue) -> None:
     [
         ("deposit", "GST", "5"),
         ("deposit", "GST", "-5"),
-        ("shares", "GST", "ALDER", "5"),
+        ("shares", "GST", "ALDER", "5", "--cost", "500"),
         ("transfer", "M1", "GST", "5"),
         ("transfer", "M1", "GST", "5", "--symbol", "ALDER"),
     ],

@@ -13,7 +13,7 @@ from oms.admin.instruments import UNSIGNED
 from oms.admin.names import Names
 from oms.admin.operation import ApiSecrets, Facts
 from oms.admin.operations import OPERATIONS
-from oms.admin.passwords import prepare_password
+from oms.admin.passwords import with_hashes
 from oms.bounds import EVENT_BYTES
 from oms.messages import admin_commands as ac
 from oms.messages.enums import EventKind
@@ -24,7 +24,7 @@ from tests.unit.gateways.served_api import play, secret_of
 PASSWORD = "secret"
 ROLES = {"ADA": "admin", "RITA": "risk", "AUDI": "read"}
 RATES = {"orders": 100_000, "cancels": 100_000, "reads": 100_000}
-_prepared = functools.cache(lambda: prepare_password(PASSWORD))
+_prepared = functools.cache(lambda: with_hashes(PASSWORD))
 
 
 class Administered:

@@ -132,10 +132,11 @@ class Client:
         self._rig, self._begin, self._sender = rig, begin, sender
         self._received = []
 
-    def log_on(self, terms="98=0|108=30|141=Y"):
-        password = "95=1|96=A" if self._begin == "FIX.4.2" else "554=A"
+    def log_on(self, terms="98=0|108=30|141=Y", password="A"):
+        is_raw = self._begin == "FIX.4.2"
+        login = f"95={len(password)}|96={password}" if is_raw else f"554={password}"
         version = "|1137=9" if self._begin == "FIXT.1.1" else ""
-        return self.ask("A", f"{terms}|{password}{version}")
+        return self.ask("A", f"{terms}|{login}{version}")
 
     def message(self, msg_type, body=""):
         time = write_time(self._rig.wall_ns).decode()

@@ -202,7 +202,7 @@ def test_any_permission_or_role_suffices_for_a_logon(account, rights):
 
 def test_an_auditor_without_an_account_logs_on():
     rig = Rig()
-    rig.admin.add_user("AUDIT", role="read", password="A")
+    rig.admin.add_user("AUDIT", role="read", password="AUDITING")
     client = rig.connect(sender="AUDIT")
-    client.log_on()
+    client.log_on(password="AUDITING")
     assert client.one("V", SNAPSHOT)["35"] == "W"

@@ -83,7 +83,7 @@ def test_a_new_user_is_added_once_and_the_password_is_part_of_the_request():
         body = {"name": "otto", "accounts": ["A1"]}
         statuses = [
             (await world.post("ADA", "add-user", "k2", **body, password=password)).status
-            for password in ("one", "one", "two")
+            for password in ("password1", "password1", "password2")
         ]
         assert statuses == [200, 200, 409]
 

@@ -42,11 +42,15 @@ FOR_RISK_OFFICERS = {
 
 # Each function returns a valid request for the target `t`, given the ID that `prepare` returns.
 REQUESTS = {
-    "add-trader": lambda t, _: {"name": "NEW", "participant": t.participant, "password": "p"},
+    "add-trader": lambda t, _: {
+        "name": "NEW",
+        "participant": t.participant,
+        "password": "password",
+    },
     "add-participant": lambda *_: {"name": "EAST"},
     "add-account": lambda t, _: {"account": "NEW", "participant": t.participant, "cash": "5"},
-    "add-user": lambda t, _: {"name": "NEW", "accounts": [t.account], "password": "p"},
-    "set-password": lambda t, _: {"user": t.user, "password": "p"},
+    "add-user": lambda t, _: {"name": "NEW", "accounts": [t.account], "password": "password"},
+    "set-password": lambda t, _: {"user": t.user, "password": "password"},
     "disable-user": lambda t, _: {"user": t.user},
     "enable-user": lambda t, _: {"user": t.user},
     "add-public-key": lambda t, _: {"user": t.user, "public": PUBLIC_KEY},
