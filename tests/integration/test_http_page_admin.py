@@ -6,6 +6,7 @@ import pytest
 
 from oms.gateways.api import past_days
 from tests.support.browser import DRIVER, browser
+from tests.support.console import with_console
 from tests.unit.gateways.administered_api import PASSWORD, play_administered
 from tests.unit.gateways.reporting import Reporting
 from tests.unit.gateways.served_api import order, play
@@ -19,6 +20,9 @@ pytestmark = [
 MARKUP = "<b>x</b>"
 OFFERED = "return [...document.querySelectorAll('#operation option')].map((one) => one.value)"
 FIRST_CELLS = "return [...overview.tBodies[0].rows].map(({cells}) => cells[0].textContent)"
+HIDDEN_TABS = """
+    return [...views.children].filter((one) => !one.checkVisibility()).map((one) => one.textContent)
+"""
 READ_ONE_ACCOUNT = """
     const read = performance.getEntriesByType("resource").map(({name}) => name).join(" ");
     return read.includes("/directory?account=A1") && read.includes("/accounts?account=A1");
@@ -122,6 +126,7 @@ def supervise(page, url, world):
         "set-limits", "set-risk", "kill", "restrict", "set-self-trade", "cancel", "cancel-order",
     }  # fmt: skip
     assert page.text("#venueActions") == ""
+    assert page.run(HIDDEN_TABS) == ["Capacity", "Trades"]
     show(page, "Orders")
     page.wait(lambda: len(page.run(FIRST_CELLS)) == 1)
     (order_id,) = page.run(FIRST_CELLS)
@@ -225,3 +230,99 @@ def test_lists_accept_any_letter_case_and_hints_name_forms(tmp_path):
         assert set(world.venue.engine.directory().users[-1].entitlements) == {1, 2}
 
     play_administered(scenario)
+
+
+def click(page, key, label):
+    buttons = f"[...overview.querySelectorAll('tr[data-key=\"{key}\"] button')]"
+    button = f"{buttons}.find((one) => one.textContent === {label!r})"
+    page.wait(lambda: page.run(f"return Boolean({button})"))
+    page.run(f"{button}.click()")
+
+
+def bust_a_trade(console, folder):
+    page = console.page
+    console.administer("deposit-shares", account="B1", symbol="ELM", quantity="10", cost="1")
+    console.administer("deposit-shares", account="A1", symbol="ELM", quantity="-1000000")
+    for seller, buyer, qty in (("B1", "A1", 10), ("A1", "B1", 4)):
+        console.order("SELL", qty, "20", account=seller, symbol="ELM")
+        console.order("BUY", qty, "20", account=buyer, symbol="ELM")
+    console.write_database(folder)
+    show(page, "Trades")
+    page.wait(lambda: len(page.run(FIRST_CELLS)) == 2)
+    newer, older = console.rows("#overview")
+    assert (newer[2:7], older[2:7]) == (
+        ["ELM", "4", "20.00", "B1", "A1"], ["ELM", "10", "20.00", "A1", "B1"],
+    )  # fmt: skip
+    choose(page, "bust")
+    fill(page, match_id="999")
+    page.run("apply.click()")
+    console.expect("#outcome", "The current trading day has no trade 999.")
+    click(page, older[0], "Bust")
+    page.run("apply.click()")
+    page.wait(lambda: "A1 changes from 6 to -4, which is negative" in page.text("#confirmDetails"))
+    confirm(page, f"Bust trade {older[0]}, in which A1 bought 10 ELM from B1 at 20.00?")
+    page.wait(lambda: page.text("#outcome").startswith("busted"))
+    positions = console.get("/v1/accounts/A1")["positions"]
+    assert [one["qty"] for one in positions if one["symbol"] == "ELM"] == ["-4"]
+    console.write_database(folder)
+    console.expect(
+        lambda: [row[7:] for row in console.rows("#overview")], [["", "Bust"], ["busted", ""]]
+    )
+
+
+def end_halts(console):
+    page = console.page
+    console.administer("set-instrument", symbol="OAK", isin="US0378331005")
+    for symbol in ("OAK", "all"):
+        console.administer("set-phase", symbol=symbol, phase="HALTED")
+    console.administer("split", symbol="OAK", ratio="3:2")
+    show(page, "Instruments")
+    page.wait(
+        lambda: (
+            "market is halted until it is resumed. Trading in OAK is" in page.text("#venueState")
+        )
+    )
+    oak = console.rows("#overview")[0]
+    assert (oak[1], oak[3]) == ("US0378331005", "HALTED (until resumed)")
+    page.run("venueActions.lastChild.click(); apply.click()")
+    confirm(page, "Set the phase of all instruments to CONTINUOUS?")
+    page.wait(lambda: "market is halted" not in page.text("#venueState"))
+    page.wait(lambda: page.run("return apply.ariaDisabled") is None)
+    click(page, "OAK", "Resume")
+    page.run("apply.click()")
+    confirm(page, "Set the phase of OAK to CONTINUOUS?")
+    console.expect(lambda: {row[3] for row in console.rows("#overview")}, {"CONTINUOUS"})
+    assert "halted" not in page.text("#venueState")
+
+
+def show_enforced_limits(console):
+    page, enforced = console.page, "77 in OAK, 0.51 in COIN, otherwise 51"
+    console.administer("add-instrument", symbol="COIN", decimals=2)
+    console.administer("add-account", account="Z9", participant="1", name="Pension fund")
+    show(page, "Limits")
+    page.wait(lambda: "Pension fund (Z9)" in page.run(FIRST_CELLS))
+    click(page, "A1", "Change")
+    fill(page, max_order_qty="51")
+    page.run("apply.click()")
+    page.wait(lambda: enforced in page.text("#confirmValues"))
+    confirm(page, "Change the limits of account A1?")
+    console.expect(lambda: console.rows("#overview")[0][1], enforced)
+    console.order("BUY", 77, "1")
+    console.order("BUY", 78, "1")
+    assert [one["order_qty"] for one in console.open_orders()] == ["77"]
+    console.set("#adminSearch", "z9")
+    console.expect(lambda: page.run(FIRST_CELLS), ["Pension fund (Z9)"])
+
+
+def test_busts_halts_and_limits_show_what_the_engine_does(tmp_path, monkeypatch):
+    monkeypatch.setattr(past_days, "FRESH_WITHIN_S", 0.0)
+
+    def look(console):
+        log_in(console.page, console.url, "ADA")
+        console.page.wait(lambda: "Trading day" in console.text("#venueState"))
+        bust_a_trade(console, tmp_path)
+        end_halts(console)
+        show_enforced_limits(console)
+
+    with browser(tmp_path) as page:
+        with_console(page, look)

@@ -36,6 +36,7 @@ HELPERS = """
             return Response.json({message: "", notes: []});
         };
         const done = submitForm(name, values);
+        await null; // The dialog opens after the consequence has been awaited.
         if (dialog.open && !result.sent) result.question = confirmWhat.textContent;
         dialog.close("yes");
         await done;

@@ -1,11 +1,12 @@
 // The Admin page, for users with a role. It loads all rows of the selected table (admin_views.js), so
 // that the search and the order cover them, and reads them again when they may have changed.
 import {namedBy, patchedDirectory, patchedRows} from "./admin_changes.js";
-import {fillButtons, killSwitch, onlyAdministrator, VIEWS} from "./admin_views.js";
+import {fillButtons, killSwitch, onlyAdministrator, resumption, VIEWS} from "./admin_views.js";
 import {call} from "./api.js";
 import {grouped} from "./numbers.js";
 import {loadOperations} from "./operations.js";
 import {withdrawAfterOutage} from "./outages.js";
+import {symbolList} from "./quantity_limits.js";
 import {loadUser} from "./reference_data.js";
 import {loadReports} from "./reports.js";
 import {$, choose, put} from "./rows.js";
@@ -18,7 +19,7 @@ const PAUSE_FACTOR = 10; // A large table is read less often, because the gatewa
 const ROWS_STEP = 5000; // Further rows are loaded on request.
 // Apart from the settings, these fields of `state.changes` affect a view's directory or rows.
 const DIRECTORY_FOLLOWS = {Users: "logins", Instruments: "events"};
-const ROWS_FOLLOW = {Accounts: "events", Orders: "events", Capacity: "events"};
+const ROWS_FOLLOW = {Accounts: "events", Orders: "events", Trades: "events", Capacity: "events"};
 
 const table = new SortedTable($("overview"), $("adminSearch"), $("adminPages"));
 let view = "Accounts";
@@ -72,7 +73,7 @@ async function showChange(operation, values) {
   const number = loads, {paged} = VIEWS[view] ?? {};
   try {
     const [directory, accounts] = await patchedDirectory(state.directory, named);
-    const rows = paged ? await patchedRows(paged, loaded?.rows ?? [], accounts) : loaded?.rows;
+    const rows = paged && view !== "Trades" ? await patchedRows(paged, loaded?.rows ?? [], accounts) : loaded?.rows;
     if (number !== loads) return;
     [state.directory, loaded.rows] = [directory, rows];
     showView();
@@ -90,18 +91,25 @@ async function loadForms() {
   if (formsFor !== `${user} ${roles}`) {
     await Promise.all([loadOperations(showChange), loadReports()]);
     formsFor = `${user} ${roles}`;
+    showTabs(roles);
   }
   $("admin").classList.toggle("is-off", Boolean(obstacle));
   if (obstacle) throw new Error(obstacle);
+}
+
+function showTabs(roles) {
+  const tabs = [...$("views").children];
+  for (const tab of tabs) tab.hidden = VIEWS[tab.textContent]?.roles?.every((role) => !roles.includes(role)) ?? false;
+  if (tabs.some((tab) => tab.hidden && tab.textContent === view)) tabs[0].click();
 }
 
 async function readRows(isCurrent) {
   const {paged, limit, whole: [route, field] = []} = VIEWS[view] ?? {};
   if (route) return {rows: (await call("GET", `/v1/admin/${route}`))[field], next: null};
   const rows = [];
-  let next = paged ? "0" : null;
+  let next = paged ? "" : null;
   while (next !== null && rows.length < rowsWanted && isCurrent()) {
-    const page = await call("GET", `/v1/admin/${paged}?limit=${limit}&cursor=${next}`);
+    const page = await call("GET", `/v1/admin/${paged}?limit=${limit}${next && `&cursor=${next}`}`);
     rows.push(...page[paged]);
     ({next} = page);
   }
@@ -125,11 +133,20 @@ function noteOn(rows) {
   return rows.length ? VIEWS[view].note : "There are none.";
 }
 
-function showVenue({trading_date: date, is_day_open: isOpen, is_killed: isKilled, currencies}) {
+function showVenue({trading_date: date, is_day_open: isOpen, is_killed: isKilled, currencies, instruments}) {
   const day = `Trading day ${date.replace(/(....)(..)(..)/, "$1-$2-$3")} is ${isOpen ? "open" : "closed"}.`;
-  put($("venueState"), isKilled ? `${day} The venue's kill switch is on.` : day, isKilled ? "warn" : "soft");
+  const {MARKET: withMarket, INSTRUMENT: byName} = Object.groupBy(instruments, (one) => one.lasting_halt);
+  const warnings = [
+    isKilled && "The venue's kill switch is on.",
+    withMarket && "The market is halted until it is resumed.",
+    byName && `Trading in ${symbolList(byName)} is halted until it is resumed on the tab Instruments.`,
+  ].filter(Boolean);
+  put($("venueState"), [day, ...warnings].join(" "), warnings.length ? "warn" : "soft");
   const [, ...form] = killSwitch(isKilled, "venue", "");
-  fillButtons($("venueActions"), onlyAdministrator([`Turn ${isKilled ? "off" : "on"} the venue's kill switch`, ...form]));
+  fillButtons($("venueActions"), onlyAdministrator(
+    [`Turn ${isKilled ? "off" : "on"} the venue's kill switch`, ...form],
+    ...(withMarket ? [["Resume the market", ...resumption("all")]] : []),
+  ));
   const select = $("adminCurrency");
   if (select.textContent !== currencies.join("")) select.replaceChildren(...currencies.map((code) => new Option(code)));
   select.hidden = view !== "Accounts" || !select.textContent;

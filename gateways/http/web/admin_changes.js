@@ -2,7 +2,7 @@
 // the same in a venue of any size. The page's periodic load (admin.js) finds any other effect.
 import {ORDERS_PER_REQUEST, call} from "./api.js";
 
-const OF_ALL = ["start-day", "end-day"];
+const OF_ALL = ["start-day", "end-day", "bust"];
 const KEYWORDS = ["default", "venue", "all"];
 const TABLES = {instruments: "symbol", accounts: "account", users: "user"};
 

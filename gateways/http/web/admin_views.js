@@ -4,13 +4,17 @@ import {ORDERS_PER_REQUEST} from "./api.js";
 import {usersByAccount} from "./form_names.js";
 import {grouped, money, rounded, total} from "./numbers.js";
 import {mayPerform, showForm} from "./operations.js";
+import {enforcedLimit, QUANTITY_LIMITS} from "./quantity_limits.js";
 import {make} from "./rows.js";
 import {numbers} from "./sorted_table.js";
 import {instrument, state} from "./state.js";
 import {marketValue} from "./tables.js";
+import {clock} from "./venue_time.js";
 import {labelOf, verb} from "./words.js";
 
 const ACCOUNTS_PER_REQUEST = 200;
+const TRADES_PER_REQUEST = 1000;
+const OF_VENUE = ["ADMINISTRATOR", "AUDITOR"];
 const SIZE_LIMITS = ["max-order-qty", "max-order-value", "long-limit", "short-limit"];
 const CONNECTIONS_NOTE = "Connections are OUCH and FIX logins. The console, REST and gRPC use tokens, which are not tracked.";
 const CAPACITY_NOTE = "The venue's owner can raise a capacity with the command oms admin capacity.";
@@ -29,12 +33,29 @@ export const killSwitch = (isOn, scope, name) => (isOn ? ["Unkill", "unkill", {s
 const switchText = (isOn) => (isOn ? ["on", "warn"] : ["off", "soft"]);
 const count = (field) => numbers((row) => row[field]);
 const amount = (field) => numbers((row) => row[field], 2);
+const quantityLimit = (field) => numbers((row) => row[field], 0, enforcedLimit);
 const isAdministrator = () => state.me.roles.includes("ADMINISTRATOR");
 export const onlyAdministrator = (...offered) => (isAdministrator() ? offered : []);
 const isConnection = (session) => session.is_logged_in && ["OUCH", "FIX"].includes(session.protocol);
 const isKilled = (user) => user.sessions.some((one) => one.is_killed);
 
+export const resumption = (symbol) => ["set-phase", {symbol, phase: "CONTINUOUS"}];
+const exactSymbol = (symbol) => (symbol === "all" ? "symbol:all" : symbol);
+
+const codesByDirectory = new WeakMap();
+/** An account that has a longer name is shown with its code, so that the search finds both. */
+function withCode(account) {
+  const {directory} = state;
+  if (!codesByDirectory.has(directory)) codesByDirectory.set(directory, new Map(directory.accounts.map((one) => [one.account, one.code])));
+  const code = codesByDirectory.get(directory).get(account) ?? account;
+  return code === account ? account : `${account} (${code})`;
+}
+function phaseText({phase, is_delisted: isDelisted, lasting_halt: halt}) {
+  const remark = isDelisted ? " (delisted)" : halt ? " (until resumed)" : "";
+  return [phase + remark, phase === "CONTINUOUS" ? "" : "warn"];
+}
 function settingText(name, value) {
+  if (QUANTITY_LIMITS.includes(name)) return enforcedLimit(value);
   if (CASH_SETTING.test(name)) return money(value);
   return COUNT_SETTING.test(name) ? grouped(value) : [value].flat().join(", ");
 }
@@ -85,11 +106,11 @@ function settingsOf({settings}) {
 /**
  * `paged` names the route that a table is read from, `limit` rows at a time. `listed` derives the
  * table's rows from the directory, the rows of that route and the selected currency. `whole` names a
- * route without pages, and the field of its response that has the rows.
+ * route without pages, and the field of its response that has the rows. `roles` limits who sees the tab.
  */
 export const VIEWS = {
   Accounts: {paged: "accounts", limit: ACCOUNTS_PER_REQUEST, listed: accountsOf, key: (one) => one.account, columns: {
-    Account: (one) => one.account,
+    Account: (one) => withCode(one.account),
     Users: (one) => one.users,
     Participant: (one) => one.participant,
     Cash: amount("cash"),
@@ -133,24 +154,26 @@ export const VIEWS = {
     )),
   }},
   Limits: {paged: "limits", limit: ACCOUNTS_PER_REQUEST, key: (one) => one.account, columns: {
-    Account: (one) => one.account,
-    "Order quantity": count("max_order_qty"), "Order value": amount("max_order_value"),
-    Long: count("long_limit"), Short: count("short_limit"), "Open orders": count("max_open_orders"),
+    Account: (one) => withCode(one.account),
+    "Order quantity": quantityLimit("max_order_qty"), "Order value": amount("max_order_value"),
+    Long: quantityLimit("long_limit"), Short: quantityLimit("short_limit"), "Open orders": count("max_open_orders"),
     Exposure: amount("max_exposure"), "Daily loss": amount("max_day_loss"), "Rate limit": rate, Other: otherLimits,
     " ": actions(({account}) => [["Change", "set-risk", {account}]]),
   }},
   Instruments: {listed: ({instruments}) => instruments, key: (one) => one.symbol, columns: {
     Symbol: (one) => one.symbol,
+    ISIN: (one) => one.isin ?? "",
     Currency: (one) => one.currency,
-    Phase: (one) => [one.is_delisted ? `${one.phase} (delisted)` : one.phase, one.phase === "CONTINUOUS" ? "" : "warn"],
+    Phase: phaseText,
     Restrictions: (one) => one.restrictions.join(", "),
     "Kill switch": (one) => switchText(one.is_killed),
     Settings: (one) => inList(
       {...one, decimals: one.decimals || null, split_ratio: one.split_ratio === "1:1" ? null : one.split_ratio},
-      "symbol", "currency", "phase", "restrictions", "is_killed", "is_delisted",
+      "symbol", "isin", "currency", "phase", "lasting_halt", "restrictions", "is_killed", "is_delisted",
     ),
-    " ": actions(({symbol, is_killed: isOn}) => [
-      ["Phase", "set-phase", {symbol: symbol === "all" ? "symbol:all" : symbol}],
+    " ": actions(({symbol, is_killed: isOn, lasting_halt: halt}) => [
+      ...(halt ? [["Resume", ...resumption(exactSymbol(symbol))]] : []),
+      ["Phase", "set-phase", {symbol: exactSymbol(symbol)}],
       ["Change", "set-instrument", {symbol}], ["Restrict", "restrict", {symbol}],
       ...onlyAdministrator(killSwitch(isOn, "instrument", symbol)),
     ]),
@@ -159,14 +182,20 @@ export const VIEWS = {
     Setting: (one) => one.name, Values: (one) => inList(one.values),
     " ": actions((one) => onlyAdministrator(["Change", ...one.form])),
   }},
-  Capacity: {whole: ["capacity", "tables"], key: (one) => one.table, note: CAPACITY_NOTE, columns: {
+  Capacity: {roles: OF_VENUE, whole: ["capacity", "tables"], key: (one) => one.table, note: CAPACITY_NOTE, columns: {
     Table: (one) => one.table.replaceAll("_", "-"), Used: count("used"), Capacity: count("capacity"),
     Usage: (one) => [`${one.percent}%`, one.percent >= WARNING_PERCENT && one.table !== "trades" ? "warn" : ""],
     Ceiling: count("ceiling"), Freed: (one) => (one.is_freed ? "yes" : "never"),
   }},
   Orders: {paged: "orders", limit: ORDERS_PER_REQUEST, key: (one) => one.order_id, columns: {
-    Order: (one) => one.order_id, Account: (one) => one.account, User: (one) => one.user ?? "",
+    Order: (one) => one.order_id, Account: (one) => withCode(one.account), User: (one) => one.user ?? "",
     Symbol: (one) => one.symbol, Side: verb, Open: count("leaves_qty"), Price: amount("price"),
     " ": actions((one) => [["Cancel", "cancel-order", {order_id: one.order_id}]]),
+  }},
+  Trades: {roles: OF_VENUE, paged: "trades", limit: TRADES_PER_REQUEST, key: (one) => one.match_id, columns: {
+    Trade: (one) => one.match_id, Time: (one) => clock(one.time), Symbol: (one) => one.symbol,
+    Quantity: count("qty"), Price: amount("price"), Buyer: (one) => withCode(one.buyer), Seller: (one) => withCode(one.seller),
+    Status: (one) => (one.is_busted ? ["busted", "warn"] : ""),
+    " ": actions((one) => (one.is_busted ? [] : [["Bust", "bust", {match_id: one.match_id}]])),
   }},
 };

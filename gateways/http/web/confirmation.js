@@ -1,6 +1,7 @@
 // The dialog that states what an administrative operation will do, and asks whether to send it.
 import {call, ORDERS_PER_REQUEST} from "./api.js";
 import {counted, grouped, money} from "./numbers.js";
+import {enforcedLimit, QUANTITY_LIMITS} from "./quantity_limits.js";
 import {$, make, put} from "./rows.js";
 import {state} from "./state.js";
 import {describeOrder, labelOf} from "./words.js";
@@ -9,13 +10,14 @@ const dialog = $("confirm");
 let openings = 0;
 
 /** Show a result of `consequenceOf` with the form's values, and return the user's decision. */
-export function isConfirmed({action, effect = "", payout, orders}, shown) {
+export function isConfirmed({action, effect = "", details = [], payout, orders}, shown) {
   const number = ++openings;
   put($("confirmWhat"), `${action}?`);
   put($("confirmEffect"), effect);
+  $("confirmDetails").replaceChildren(...details.map((text) => make("p", text)));
   $("confirmValues").replaceChildren(...Object.entries(shown).map(([name, text]) => {
     const row = make("div");
-    row.append(make("dt", labelOf(name)), make("dd", text));
+    row.append(make("dt", labelOf(name)), make("dd", QUANTITY_LIMITS.includes(name) ? enforcedLimit(text) : text));
     return row;
   }));
   put($("confirmPayout"), payout ? "Counting the holders…" : "");

@@ -1,6 +1,7 @@
 // Classifies every administrative operation. One that can cancel orders, move money or lock a user
 // out has a function here that describes its effect. An operation that is in neither list is
 // treated as dangerous, and fails a test.
+import {previewBust} from "./bust_preview.js";
 
 /** These operations cancel no order and move no money, whatever their fields contain. */
 export const HARMLESS = [
@@ -23,19 +24,22 @@ const DAILY_FIELDS = ["max_day_loss", "max_day_value", "max_day_fills", "day_los
  *
  * - `action`: what will be done.
  * - `effect`: what follows from it.
+ * - `details`: further sentences, if there are any.
  * - `orders`: the fields of the open orders that are at stake, if there are any.
  * - `payout`: the symbol and the amount per share, if the holders of an instrument are paid.
+ *
+ * A function that must read the venue first returns a promise.
  */
 export const CONSEQUENCES = {
   "add-trader": (form, currency) => funding(`trader ${form.name}`, form, currency),
   "add-account": (form, currency) => funding(`account ${form.account}`, form, currency),
   deposit: (form, currency) => posting(cash(form.amount, form.currency ?? currency), form.account),
-  "deposit-shares": ({quantity, symbol, account}) => posting(`${quantity} ${symbol}`, account),
+  "deposit-shares": (form) => ({...posting(`${form.quantity} ${form.symbol}`, form.account), effect: costOfShares(form)}),
   transfer: ({amount, symbol, currency, source, target}, first) => ({
     action: `Transfer ${symbol ? `${amount} ${symbol}` : cash(amount, currency ?? first)} from account ${source} to account ${target}`,
   }),
-  bust: (form) => ({
-    action: `Bust trade ${form.match_id}`,
+  bust: async (form) => ({
+    ...await previewBust(form.match_id),
     effect: "Its cash, shares and fees are returned, and its orders are not reopened. Orders that depend on those shares can be canceled.",
   }),
   "set-fees": ({schedule, to}) => ({
@@ -150,9 +154,16 @@ function posting(what, account) {
   return {action: `Deposit ${what} into account ${account}`};
 }
 
+function costOfShares({quantity, cost}) {
+  if (quantity.startsWith("-")) return "";
+  if (cost) return `Profits are measured from a total cost of ${cost}.`;
+  return "No cost was entered, so the shares cost the current price. Profits are measured from that cost.";
+}
+
 function funding(party, form, currency) {
   const deposits = [/[1-9]/.test(form.cash ?? "") && cash(form.cash, currency), form.shares].filter(Boolean);
-  return deposits.length ? {action: `Add ${party}, and deposit ${deposits.join(" and ")}`} : null;
+  const effect = form.shares ? "The shares cost their current price. Profits are measured from that cost." : "";
+  return deposits.length ? {action: `Add ${party}, and deposit ${deposits.join(" and ")}`, effect} : null;
 }
 
 function limits(form) {

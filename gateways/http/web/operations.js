@@ -133,7 +133,7 @@ async function submitForm(name) {
   const texts = Object.fromEntries(fields.map((field) => [field.name, textOf(inputOf(field.name))]));
   const {values, shown} = readForm(name, fields, withKnownNames(name, texts));
   checkScope(name, values);
-  const consequence = consequenceOf(name, summary, shown, state.directory?.currencies[0] ?? "");
+  const consequence = await consequenceOf(name, summary, shown, state.directory?.currencies[0] ?? "");
   if ($("outcome").className === "sell") $("outcome").replaceChildren();
   if (consequence && !(await isConfirmed(consequence, withUsers(shown)))) return;
   const what = consequence?.action ?? `${labelOf(name)} (${Object.values(shown).join(", ")})`;

@@ -5,8 +5,8 @@ import {fillTable, make, Pager} from "./rows.js";
 
 const collator = new Intl.Collator("en", {numeric: true}); // T2 comes before T10.
 
-/** A column of decimal strings, which all get the same number of decimal places. Null is "none". */
-export const numbers = (read, decimalsMin = 0) => ({read, decimalsMin});
+/** A column of decimal strings, which all get the same number of decimal places. Null is "none". `format` replaces a number's text. */
+export const numbers = (read, decimalsMin = 0, format = grouped) => ({read, decimalsMin, format});
 
 /** "none" is the absence of a limit, so it follows every number. */
 const magnitude = (value) => (value === null ? Infinity : units(value));
@@ -91,9 +91,9 @@ export class SortedTable {
   }
 }
 
-function numberCell({read, decimalsMin}, rows) {
+function numberCell({read, decimalsMin, format}, rows) {
   const decimals = rows.reduce((most, row) => Math.max(most, decimalsOf(padded(read(row) ?? "0", 0))), decimalsMin);
-  return (row) => (read(row) === null ? ["none", "soft"] : [grouped(padded(read(row), decimals)), ""]);
+  return (row) => (read(row) === null ? ["none", "soft"] : [format(padded(read(row), decimals)), ""]);
 }
 
 function textCell(column) {
