@@ -285,7 +285,7 @@ def a_repeated_mass_cancel_is_not_reported_as_none(console):
         "};"
     )
     console.press("#cancelAll")
-    console.expect("#said b", "No order is open any more")
+    console.expect("#said b", "The orders are no longer open")
 
 
 @case
