@@ -1,4 +1,4 @@
-"""Says what an account's quantity limits allow in each instrument. Pure.
+"""Converts an account's quantity limits to the shares of each instrument. Pure.
 
 A limit counts an instrument's smallest unit, as it was before all splits.
 """

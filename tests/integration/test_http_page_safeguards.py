@@ -31,12 +31,18 @@ HELPERS = """
     window.rehearse = async (name, values) => {
         const [real, dialog, result] = [window.fetch, document.querySelector("#confirm"), {}];
         window.fetch = async (path, options) => {
+            if (path.startsWith("/v1/admin/trades?")) return Response.json({trades: [{
+                match_id: String(path.match(/cursor=([0-9]+)/)[1] - 1), time: "2026-01-05T10:00Z",
+                symbol: "OAK", qty: "1", price: "9", value: "9", buyer: "A1", seller: "B1",
+            }]});
             if (path.split("?")[0] !== `/v1/admin/${name}`) return real(path, options);
             result.sent = JSON.parse(options.body);
             return Response.json({message: "", notes: []});
         };
         const done = submitForm(name, values);
-        await null; // The dialog opens after the consequence has been awaited.
+        const hasEnded = done.then(() => true);
+        const pause = () => new Promise((resolve) => setTimeout(resolve));
+        while (!dialog.open && !(await Promise.race([hasEnded, pause()]))) continue;
         if (dialog.open && !result.sent) result.question = confirmWhat.textContent;
         dialog.close("yes");
         await done;
@@ -404,7 +410,7 @@ def a_delisting_first_shows_its_holders_and_total(console):
     console.expect("#outcome", "delisted YEW at 1,055.50 USD per share")
     show(console, "Instruments")
     console.set("#adminSearch", "yew")
-    console.expect(lambda: column(console, 2), ["CLOSED (delisted)"])
+    console.expect(lambda: column(console, 3), ["CLOSED (delisted)"])
 
 
 def test_the_safeguards(tmp_path):

@@ -1,4 +1,4 @@
-// Finds the trade that a bust would reverse, and says what happens to its two accounts.
+// Finds the trade that a bust would reverse, and describes the effect on its two accounts.
 import {call} from "./api.js";
 import {InvalidField} from "./form_values.js";
 import {grouped, money, negated, sum, units} from "./numbers.js";

@@ -1,4 +1,4 @@
-// Says what an account's quantity limit allows in each instrument. A limit counts an instrument's
+// Converts an account's quantity limit to the shares of each instrument. A limit counts an instrument's
 // smallest unit, as it was before all splits, and the engine rounds the result up.
 import {decimal, grouped} from "./numbers.js";
 import {state} from "./state.js";
