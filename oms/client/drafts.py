@@ -88,7 +88,12 @@ class Drafts[OrderT: Order]:
             check_terms(terms)
             changes = amendments.changes_in(order, terms)
         limit = self.scales.price(symbol, "price", price, order.price)
-        return Change(self.scales.quantity(symbol, "qty", qty), limit, changes)
+        units = self.scales.quantity(symbol, "qty", qty)
+        if order.terms.is_trailing and not order.is_triggered and limit != m.PRICE_MARKET:
+            if limit == order.price and "stop_price" not in changes:  # The limit has trailed since.
+                return Change(units, None, changes)
+            amendments.check_trailing_limit(order, limit, changes)
+        return Change(units, limit, changes)
 
     def amendment(
         self, urn: int, order: Order, change: Change, now_ns: int
