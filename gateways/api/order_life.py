@@ -47,7 +47,8 @@ async def order_life(venue: Venue, asker: Asker, order: c.Order) -> c.OrderEvent
 
 
 def _too_old() -> Refusal:
-    return Refusal("NOT_OFFERED", "events are kept only for this and the previous trading day")
+    kept = "events are kept only for this and the previous trading day"
+    return Refusal("NOT_OFFERED", f"{kept}; GET /v1/reports/order has an order's whole history")
 
 
 async def _between(channel: Channel, first: int, last: int) -> AsyncIterator[tuple[bytes, int]]:

@@ -190,7 +190,12 @@ def test_a_report_is_downloaded_as_one_file_however_many_pages_it_has(tmp_path, 
             page.press("#download", 10)
             page.wait(lambda: file.exists() and file.stat().st_size)
             page.wait(lambda: "Downloaded" in page.text("#downloaded"))
-            return page.text("#downloaded")
+            notice = page.text("#downloaded")
+            page.run("reports.date.value = '2020-01-01'; reports.account.value = 'b1'")
+            page.run("reports.symbol.value = 'oak'")
+            page.press("#download", 10)
+            page.wait(lambda: "the report has no rows" in page.text("#downloaded"))
+            return notice
 
     async def scenario(api):
         api.venue.allow_administration()

@@ -20,7 +20,7 @@ pytestmark = [
     pytest.mark.skipif(DRIVER is None, reason="chromedriver is not installed (chromium-driver)"),
 ]
 
-TAB, DOWN = "\ue004", "\ue015"  # These are WebDriver's names for the keys.
+TAB, UP, DOWN = "\ue004", "\ue013", "\ue015"  # These are WebDriver's names for the keys.
 TYPES = (
     "LIMIT", "MARKET", "MARKET_TO_LIMIT", "STOP", "STOP_LIMIT", "TRAILING_STOP",
     "TRAILING_STOP_LIMIT", "PEG_PRIMARY", "PEG_MARKET", "PEG_MIDPOINT",
@@ -43,6 +43,19 @@ WRITE = """
 KNOWN = """
     return import("/web/state.js").then(({state, instrument, openOrders}) =>
         [state.bids, state.asks, instrument().last_price, instrument().phase, openOrders().length]);
+"""
+WARNING = "#ticket .unprotected"
+# The next request with this method waits until the test calls `proceed`.
+DELAY = """
+    const real = fetch;
+    window.proceed = null;
+    window.fetch = async (path, options) => {
+        if (options.method === %s) {
+            window.fetch = real;
+            await new Promise((resolve) => (window.proceed = resolve));
+        }
+        return real(path, options);
+    };
 """
 PASTE = """
     const clipboardData = new DataTransfer();
@@ -188,6 +201,124 @@ def a_close_leaves_a_new_ticket(console):
     assert_keys_press_nothing(console.page)
 
 
+def begin_close(console, quantity, label):
+    console.expect("[data-live=position]", f"{quantity} OAK")
+    console.press("#mine [data-key=OAK] button")
+    console.expect("#send", label)
+
+
+def held(console):
+    positions = console.get("/v1/accounts/A1")["positions"]
+    return sum(int(one["qty"]) for one in positions if one["symbol"] == "OAK")
+
+
+def a_close_takes_the_orders_of_its_position(console):
+    """An unfilled entry keeps its legs."""
+    waiting = console.order("BUY", 5, "98.00", take_profit="103", stop_loss="97")["link_id"]
+    console.order("BUY", 30, "100.05", take_profit="102", stop_loss="98")
+    console.order("BUY", 10, "100.05")
+    console.order("SELL", 10, None, ord_type="STOP", stop_price="97.50")
+    begin_close(console, 40, "Cancel 3 orders, then sell 40 OAK at market")
+    cancels = "Sell 30 at 102.00, GTC; Sell 30, stop 98.00, GTC; Sell 10, stop 97.50"
+    assert console.text("#forecast") == f"cancels {cancels}. Then: fills at once, down to 99.95"
+    console.press("#send")
+    console.expect_outcome("Sold 40 OAK")
+    assert console.text(WARNING) == ""
+    assert (held(console), [one["link_id"] for one in console.open_orders()]) == (0, [waiting] * 3)
+    console.call("POST", "/v1/orders/cancel", {"account": "A1"})
+
+    console.administer("set-limits", account="A1", short_limit="1000")
+    console.order("SELL_SHORT", 20, "99.95", take_profit="99", stop_loss="101")
+    begin_close(console, -20, "Cancel 2 orders, then buy 20 OAK at market")
+    console.press("#send")
+    console.expect_outcome("Bought 20 OAK")
+    assert (held(console), console.open_orders()) == (0, [])
+
+
+def close_during(console, method, disturb):
+    """Send the Close, and call `disturb` before its first request with this method arrives."""
+    console.page.run(DELAY % json.dumps(method))
+    console.press("#send")
+    console.page.wait(lambda: console.page.run("return Boolean(window.proceed)"))
+    disturb()
+    console.page.run("proceed()")
+
+
+def a_close_that_fails_halfway_says_so(console):
+    def set_phase(phase):
+        console.administer("set-phase", symbol="OAK", phase=phase)
+
+    console.order("BUY", 30, "100.05", take_profit="100.04", stop_loss="98")
+    begin_close(console, 30, "Cancel 2 orders, then sell 30 OAK at market")
+    set_phase("HALTED")
+    refusal = "rejected: the instrument is halted"
+    console.expect("#send", f"The position keeps its orders, because this one would be {refusal}.")
+    console.expect("#phase", "Phasehalted, until an operator ends it")
+    set_phase("CONTINUOUS")
+    console.expect("#send", "Cancel 2 orders, then sell 30 OAK at market")
+    close_during(console, "DELETE", lambda: console.order("BUY", 10, "100.04", account="B1"))
+    console.expect_outcome("Not sent, because the position has changed to 20")
+    console.page.wait(lambda: "still long 20 OAK. Close has canceled 2" in console.text(WARNING))
+    assert (held(console), console.open_orders()) == (20, [])
+
+    console.order("SELL", 20, None, ord_type="STOP", stop_price="97.50")
+    console.expect(WARNING, "")
+    begin_close(console, 20, "Cancel 1 order, then sell 20 OAK at market")
+    close_during(console, "POST", lambda: set_phase("HALTED"))
+    console.expect_outcome("Rejected. The instrument is halted")
+    console.page.reload()
+    console.page.wait(lambda: "still long 20 OAK. Close has canceled 1" in console.text(WARNING))
+    set_phase("CONTINUOUS")
+
+
+def a_phone_shows_the_whole_order_and_its_result(console):
+    page = console.page
+    page.screen(390, 844)
+    console.order("BUY", 10, "99.00", take_profit="101")
+    page.wait(lambda: "dormant" in page.text("#mine"))
+    console.order("SELL", 4, "100.00", account="B1")
+    console.fill(price="100.00", order_qty="10", time_in_force="IOC")
+    console.press("#send")
+    page.wait(lambda: "Bought 4 of 10 OAK" in page.text("#results"))
+    assert page.run("return results.getBoundingClientRect().bottom") <= 844 - 48
+    page.run("location.hash = 'orders'")
+    page.wait(lambda: "canceled" in page.text("#all"))
+    shown = page.text("#all tbody tr").split()
+    assert shown[1:] == ["Buy", "10", "OAK", "100.00", "4", "100.00", "canceled", "IOC"]
+    page.screen(1440, 900)
+
+
+def the_keyboard_selects_every_order(console):
+    console.order("SELL", 5, None, ord_type="STOP", stop_price="99.95")
+    console.order("SELL", 1, "99.95")
+    console.page.wait(lambda: "triggered stop 99.95" in console.text("#all"))
+    tab_to(console.page, "#all tbody tr")
+    keys = console.page.run("return [...all.tBodies[0].rows].map((row) => row.dataset.key)")
+    for _ in range(3):
+        console.page.key(UP)
+    for key in keys[:2]:
+        console.page.wait(lambda key=key: console.text("#story h2").startswith(f"Order {key}:"))
+        story = console.text("#story ol")
+        console.page.key(DOWN)
+    assert "Triggered: 5 open at market" in story
+    console.page.run("location.hash = 'market'")
+
+
+def a_disabled_user_is_told_why(console):
+    console.administer("disable-user", user="ONE")
+    why = "an administrator has disabled this user"
+    console.expect("#refused", f"Your login has ended, because {why}.")
+
+
+def an_auditor_cannot_buy(console):
+    console.page.open("about:blank")
+    console.page.open(f"{console.url}#token={console.world.token('AUDI')}")
+    console.expect("#me", "AUDI")
+    console.page.run("location.hash = 'market'")
+    console.page.wait(lambda: "trade" in console.text("#send"))
+    assert console.page.run("return ticket.querySelector('.buy').disabled && send.ariaDisabled")
+
+
 def a_divisible_instrument_starts_with_one_unit(console):
     console.administer("add-instrument", symbol="YEW", decimals=2, lot_size="0.01")
     console.page.wait(lambda: "YEW" in console.text("#symbol"))
@@ -209,7 +340,13 @@ def test_the_ticket_sends_only_what_was_meant(page):
         enter_does_not_repeat_an_entry_without_its_legs(console)
         pasted_cells_are_invalid(console)
         a_close_leaves_a_new_ticket(console)
+        a_close_takes_the_orders_of_its_position(console)
+        a_close_that_fails_halfway_says_so(console)
+        a_phone_shows_the_whole_order_and_its_result(console)
+        the_keyboard_selects_every_order(console)
         a_divisible_instrument_starts_with_one_unit(console)
+        a_disabled_user_is_told_why(console)
+        an_auditor_cannot_buy(console)
         assert [line for line in page.messages() if "Uncaught" in line] == []
 
     with_console(page, check)

@@ -295,8 +295,8 @@ def a_market_order_is_valued_at_the_prices_of_the_book(console):
     console.expect("#cost", "about 60,035.00")
     assert console.text("#forecast") == "fills at once, up to 100.10"
     console.fill(ord_type="LIMIT", price="100.255")
-    advice = "Enter 100255, or use fewer decimal places."
-    assert console.text("#send") == f"The price 100.255 is ambiguous. {advice}"
+    advice = "Use fewer, and no point between thousands."
+    assert console.text("#send") == f"The price 100.255 has three decimal places. {advice}"
     console.order("BUY", 1200, "100.10")
     begin_change(console)
     console.fill(order_qty="900")

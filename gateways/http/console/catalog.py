@@ -15,8 +15,8 @@ from oms.gateways.api import describe
 from oms.gateways.api.names import Names
 from oms.messages.views import InstrumentView
 
-_FIELDS: Final = ("symbol", "ticks", "lot_size", "currency", "price_digits", "qty_digits")
-_SETTINGS: Final = attrgetter("tick_size", "lot_size", "price_scale", "quantity_scale")
+_FIELDS: Final = ("symbol", "ticks", "lot_size", "currency", "price_digits", "qty_digits", "isin")
+_SETTINGS: Final = attrgetter("tick_size", "lot_size", "price_scale", "quantity_scale", "isin")
 
 
 class Catalog:

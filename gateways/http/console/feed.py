@@ -131,6 +131,7 @@ class ConsoleFeed:
 
     async def _send_changes(self) -> None:
         await self._venue.catch_up()
+        await self._quotes.read_halts(self._viewers)
         changed = await self._changes.take_changes(self._viewers)
         catalog_message = self._take_catalog_changes()
         moved = self._quotes.take_changes(self._viewers)

@@ -22,7 +22,11 @@ class Request(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class QuotesChanged(msgspec.Struct, frozen=True, tag="quotes"):
-    """The phase, the last price and the reference price, by symbol."""
+    """The quotes by symbol.
+
+    A quote has the phase, the last price, the reference price, whether a halt lasts until an
+    operator ends it, and a text that changes with each split or dividend.
+    """
 
     quotes: dict[str, msgspec.Raw]
 

@@ -41,7 +41,7 @@ export async function send(method, path, body, moreHeaders) {
   noteSeq(response.headers.get("Quorate-Seq"));
   if (response.ok) return response;
   const problem = await response.json();
-  if (response.status === 401 && token === login.token) login.onExpired();
+  if (response.status === 401 && token === login.token) login.onExpired(problem);
   throw Object.assign(new Error(problem.detail), problem);
 }
 

@@ -26,10 +26,14 @@ function paintDay() {
 }
 
 function paintHeadline() {
-  const {last_price: last, phase} = instrument();
+  const {last_price: last, phase, isHaltLasting, isin} = instrument();
   const [trade] = state.trades;
   const color = {BUY: "buy", SELL: "sell"}[trade?.event !== "CALL_TRADE" && trade?.side] ?? "";
   show("last", last ? grouped(price(last)) : "–", `last ${color}`);
+  const isLasting = isHaltLasting && /HALTED|CANCEL_ONLY/.test(phase); // The phase can be newer than the quote.
+  show("haltEnd", isLasting ? ", until an operator ends it" : "");
+  show("isin", isin ?? "");
+  $("isin").hidden = !isin;
   show("phase", inWords(phase), phase === "CONTINUOUS" ? "" : "warn");
   $("phase").classList.toggle("wide", phase === "CONTINUOUS"); // Any other phase is always shown.
   paintDay();

@@ -1,7 +1,7 @@
 // The Orders page: the account's orders, and the history of the selected one.
-import {call, isTemporary, PREFIX} from "./api.js";
-import {grouped, money} from "./numbers.js";
-import {price} from "./prices.js";
+import {isTemporary, PREFIX} from "./api.js";
+import {grouped} from "./numbers.js";
+import {loadHistory} from "./order_history.js";
 import {paintOutcomes} from "./requests.js";
 import {$, choose, fillTable, make, Pager} from "./rows.js";
 import {showChoices} from "./selection.js";
@@ -9,8 +9,8 @@ import {isOpen, state} from "./state.js";
 import {
   detailedOrderColumns, handleButtons, historyNote, newestOrders, paintCancelAll,
 } from "./tables.js";
-import {clock} from "./venue_time.js";
-import {inWords, pricing, verb} from "./words.js";
+import {localText} from "./venue_time.js";
+import {verb} from "./words.js";
 
 const RETRY_MS = 2000;
 const FILTERS = {All: () => true, Open: isOpen, Closed: (order) => !isOpen(order)};
@@ -36,7 +36,12 @@ function paintOrders() {
   const options = {recall: (id) => state.orders.get(id), subject: pager.subject};
   fillTable($("all"), detailedOrderColumns, rows, (order) => order.order_id, options);
   if (!state.orders.has(chosenId)) chosenId = rows[0]?.order_id;
-  for (const row of $("all").tBodies[0].rows) row.classList.toggle("is-chosen", row.dataset.key === chosenId);
+  const shown = [...$("all").tBodies[0].rows], chosen = shown.find((row) => row.dataset.key === chosenId);
+  for (const row of shown) {
+    row.classList.toggle("is-chosen", row === chosen);
+    row.ariaCurrent = row === chosen ? "true" : null;
+    row.tabIndex = row === (chosen ?? shown[0]) ? 0 : -1; // Tab enters the list, and the arrows move in it.
+  }
   const order = state.orders.get(chosenId);
   const version = order ? `${chosenId}:${order.seq}` : "none";
   if (version === shownVersion) return;
@@ -45,40 +50,18 @@ function paintOrders() {
   else $("story").replaceChildren(make("p", "No order is selected.", {className: "soft"}));
 }
 
-const terms = (order) => `${grouped(order.order_qty)} ${pricing(order).join(", ")}`;
-const traded = ({order, last_qty: qty, last_price: at}) => `${grouped(qty)} at ${price(at, order.symbol)}`;
-const RESTATEMENTS = {RELEASED: "Released", DIVIDEND: "Lowered for a dividend"};
-const EVENTS = {
-  ACCEPTED: ({order}) => `Accepted${order.is_dormant ? " as dormant" : ""}: ${terms(order)}`,
-  REPLACED: ({order}) => `Changed to ${terms(order)}`,
-  EXECUTED: (event) => `Filled ${traded(event)}${+event.last_fee ? `, fee ${money(event.last_fee)}` : ""}`,
-  TRADE_BUSTED: (event) => `Fill busted: ${traded(event)}`,
-  CANCELED: ({order, cause}) =>
-    `${isOpen(order) ? `Reduced to ${grouped(order.leaves_qty)}` : "Canceled"}: ${inWords(cause)}`,
-  RESTATED: ({order, cause}) =>
-    `${RESTATEMENTS[cause] ?? "Restated"}: ${grouped(order.leaves_qty)} open ${pricing(order).join(", ")}`,
-  REJECTED: ({detail}) => `Rejected: ${detail}`,
-  CANCEL_REJECTED: ({cause}) => `Cancel or change rejected: ${inWords(cause)}`,
-};
-
-/** A rejected order has one event. The list of rejections explains it, unless it has dropped the order. */
-async function loadRejection(order) {
-  const query = new URLSearchParams({account: order.account, cursor: order.seq - 1, limit: 1});
-  const [found] = (await call("GET", `/v1/rejections?${query}`)).rejections;
-  const detail = found?.order.seq === order.seq ? found.detail : inWords(order.reason);
-  return {events: [{event: "REJECTED", detail, time: order.updated_at, order}]};
-}
-
 async function showHistory(order, version) {
   const list = make("ol");
   const isRejected = order.ord_status === "REJECTED";
   try {
-    const {events} = await (isRejected ? loadRejection(order) : call("GET", `/v1/orders/${order.order_id}/events`));
-    for (const event of events) {
-      const item = make("li", EVENTS[event.event]?.(event) ?? inWords(event.event));
-      item.append(make("span", `${clock(event.time)}${event.time.slice(19, 26)}   event ${grouped(event.order.seq)}`));
+    const {lines, gap} = await loadHistory(order);
+    for (const {text, time, seq} of lines) {
+      const item = make("li", text);
+      const when = `${localText(time).replace("T", " ")}${time.match(/\.\d{1,6}/)?.[0] ?? ""}`;
+      item.append(make("span", seq ? `${when}   event ${grouped(seq)}` : when));
       list.append(item);
     }
+    if (gap) list.append(make("li", gap, {className: "warn"}));
   } catch (error) {
     list.append(make("li", `The history is not available: ${error.message}`));
     if (isTemporary(error)) setTimeout(() => version === shownVersion && (shownVersion = ""), RETRY_MS);
@@ -106,8 +89,15 @@ function curlCommand(order) {
   return `curl ${location.origin}${PREFIX}/v1/orders \\\n  ${authorization} \\\n  -d '${quoted}'`;
 }
 
-$("all").addEventListener("click", ({target}) => {
-  chosenId = target.closest("tbody tr")?.dataset.key ?? chosenId;
+for (const name of ["click", "focusin"]) {
+  $("all").addEventListener(name, ({target}) => (chosenId = target.closest("tbody tr")?.dataset.key ?? chosenId));
+}
+$("all").addEventListener("keydown", (event) => {
+  const row = event.target.closest("tbody tr");
+  const way = {ArrowUp: "previousElementSibling", ArrowDown: "nextElementSibling"}[event.key];
+  if (!row || !way) return;
+  event.preventDefault();
+  row[way]?.focus();
 });
 handleButtons($("all"));
 choose("which", (name) => {

@@ -4,7 +4,7 @@
 import {absolute, decimal, grouped, money, negated, product, sum, units} from "./numbers.js";
 import {isOnTick, price} from "./prices.js";
 import {
-  balance, instrument, isCollecting, isUntriggered, may, openOrders, position, staleSince, state,
+  balance, instrument, isCollecting, isUntriggered, openOrders, position, staleSince, state,
 } from "./state.js";
 import {isStopReached, withInitialPrices} from "./stop_prices.js";
 import {inWords} from "./words.js";
@@ -53,13 +53,13 @@ export function entryPrices(order) {
 
 /**
  * Returns the expected result, and a sentence about what can change it, if anything can.
- * `replaced` is the open order that `order` would change, if any.
+ * `replaced` is the open order that `order` would change, if any. A Close first `cancels` orders.
  */
-export function preview(order, replaced) {
+export function preview(order, replaced, cancels) {
   if (staleSince() || !state.hasBook || !state.holdings) return ["unknown: no current data"];
   if (state.cluster && !state.cluster.leader) return ["unknown: the venue has no leader"];
   const reason = invalidTerms(order, replaced) ?? restriction(order) ?? invalidStop(order, replaced) ??
-    shortfall(order, replaced);
+    (cancels ? shortfallOfClose(order) : shortfall(order, replaced));
   if (reason) return [`rejected: ${reason}`];
   if (!isUsual(order)) return ["unknown: the venue may reject this combination"];
   const wait = waiting(order);
@@ -115,7 +115,6 @@ function invalidTerms(order, replaced) {
 
 function restriction(order) {
   const {phase} = instrument();
-  if (!may("ENTER")) return "you may not trade this account";
   if (state.holdings.is_killed) return "the account's kill switch is on";
   if (/HALTED|CANCEL_ONLY|CLOSED/.test(phase)) return `the instrument is ${inWords(phase)}`;
   if (state.holdings.trip && !reducesPosition(order)) return "the account is close-only";
@@ -142,6 +141,10 @@ function shortfall(order, replaced) {
   const cash = units(position().open_sell_qty) > units(position().qty) ? unheldCash() : availableCash();
   return value && units(value) > units(sum(cash, releasedCash)) ? "insufficient cash" : null;
 }
+
+/** The cancels release all shares, and an amount of cash that is not known here. */
+const shortfallOfClose = (order) =>
+  isBuy(order) && units(orderValue(order)) > units(balance().cash) ? "insufficient cash" : null;
 
 /** Open purchases can cover a short sale's collateral, so nothing is predicted if there are any. */
 function lacksCollateral(order) {

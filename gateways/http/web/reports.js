@@ -1,5 +1,6 @@
 // Downloads a report as one CSV file. The gateway lists the reports and their parameters.
 import {call, isTemporary, send} from "./api.js";
+import {withKnownNames} from "./form_names.js";
 import {withdrawAfterOutage} from "./outages.js";
 import {$, make, put} from "./rows.js";
 import {labelOf} from "./words.js";
@@ -35,23 +36,30 @@ async function readAll(name, query) {
     parts.push(parts.length ? text.slice(text.indexOf("\n") + 1) : text);
     for (const days of answer.headers.get("Quorate-Missing-Days")?.split(", ") ?? []) missing.add(days);
     const next = answer.headers.get("Quorate-Next");
-    if (!next) return {file: new Blob(parts, {type: "text/csv"}), missing: [...missing].join(", ")};
+    if (!next) return {file: new Blob(parts, {type: "text/csv"}), hasRows: /\n./.test(parts[0]) || parts.length > 1, missing: [...missing].join(", ")};
     query.set("cursor", next);
   }
+}
+function save(file, name) {
+  const link = make("a", "", {href: URL.createObjectURL(file), download: name});
+  link.click();
+  setTimeout(URL.revokeObjectURL, 60000, link.href);
 }
 $("report").onchange = showParameters;
 $("reports").onsubmit = async (event) => {
   event.preventDefault();
-  const name = $("report").value, given = [...new FormData($("reports"))].filter(([, value]) => value);
+  const name = $("report").value, typed = Object.fromEntries(new FormData($("reports")));
   $("download").disabled = true;
   put($("downloaded"), "Reading the report…", "soft");
   try {
-    const {file, missing} = await readAll(name, new URLSearchParams([...given, ["format", "csv"], ["limit", PAGE_ROWS], ["partial", $("partialReport").checked]]));
-    const link = make("a", "", {href: URL.createObjectURL(file), download: `${[name, ...given.map(([, value]) => value)].join("-")}.csv`});
-    link.click();
-    setTimeout(URL.revokeObjectURL, 60000, link.href);
+    const names = withKnownNames(name, {account: typed.account, symbol: typed.symbol});
+    const given = Object.entries({...typed, ...names}).filter(([, value]) => value);
+    const {file, hasRows, missing} = await readAll(name, new URLSearchParams([...given, ["format", "csv"], ["limit", PAGE_ROWS], ["partial", $("partialReport").checked]]));
     const warning = missing ? ` Missing or incomplete days: ${missing.replaceAll("../", "up to ").replaceAll("/", " to ")}.` : "";
-    put($("downloaded"), `Downloaded ${link.download}.${warning}`, missing ? "warn" : "buy");
+    const fileName = `${[name, ...given.map(([, value]) => value)].join("-")}.csv`;
+    if (hasRows) save(file, fileName);
+    const result = hasRows ? `Downloaded ${fileName}.` : "Nothing was downloaded, because the report has no rows. Check that the dates include a trading day.";
+    put($("downloaded"), result + warning, missing || !hasRows ? "warn" : "buy");
   } catch (error) {
     put($("downloaded"), error.message, "sell");
     withdrawAfterOutage($("downloaded"), error);

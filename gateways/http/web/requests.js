@@ -6,7 +6,7 @@ import {isOpen, isUntriggered, openOrders, state, storeOrder} from "./state.js";
 import {lastOrderEvent} from "./stream.js";
 import {describeFailure, settle, submit, takeUnsettled} from "./submissions.js";
 import {clock} from "./venue_time.js";
-import {inWords, pastVerb, sideClass, verb} from "./words.js";
+import {cancelCause, inWords, pastVerb, sideClass, verb} from "./words.js";
 
 const PAGE = "trading";
 const FIGURES = {needed: "required", had: "available"}; // These labels fit a lack of cash or shares.
@@ -114,7 +114,7 @@ export function cancelAll(what, account, symbol, count) {
 function standing(order) {
   if (!isOpen(order)) {
     const ended = order.ord_status === "EXPIRED" ? "has expired" : `was ${inWords(order.ord_status)}`;
-    return order.reason ? `${ended}: ${inWords(order.reason)}` : ended;
+    return order.reason ? `${ended}: ${cancelCause(order.reason)}` : ended;
   }
   if (order.is_dormant) return `waits for its ${order.link_role === "LEG" ? "entry" : "auction"}`;
   if (isUntriggered(order)) return "waits for its stop price";

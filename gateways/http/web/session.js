@@ -19,6 +19,7 @@ let needsPassword = false; // It is false while a stored token is being checked.
 let isLoginWanted = false; // The user has asked for the dialog on the Cluster page.
 let hasResumeFailed = false;
 let isRefreshing = false;
+let whyEnded = ""; // The end of the sentence about a login that has ended.
 let onLogin = null;
 let expiresAt = NaN; // The token's expiry, in the venue's time.
 
@@ -50,7 +51,8 @@ export async function replaceToken(request) {
   }
 }
 
-function askForLogin() {
+function askForLogin(problem) {
+  whyEnded = /disabled/.test(problem?.detail) ? `, because ${problem.detail}.` : ". Please log in again.";
   isLoggedIn = false;
   needsPassword = true;
   showOrHideLogin();
@@ -65,7 +67,7 @@ function showOrHideLogin() {
   if (!$("passwordOutcome").matches(".warn")) $("passwordDialog").close(); // An unknown outcome must be read.
   // The focus would return to this element, and a second Enter must not send an order.
   document.activeElement?.blur();
-  put($("refused"), state.me ? "Your login has ended. Please log in again." : "");
+  put($("refused"), state.me ? `Your login has ended${whyEnded}` : "");
   dialog.showModal();
 }
 
@@ -123,7 +125,9 @@ dialog.firstElementChild.onsubmit = async (event) => {
     $("password").value = "";
     await enter();
   } catch (error) {
-    put($("refused"), isUnknown(error) ? "The venue did not respond. Try again." : error.message);
+    // The gateway does not reveal whether a user exists or is disabled.
+    const refusal = error.code === "UNKNOWN_CREDENTIALS" ? `${error.message}, or the user is disabled` : error.message;
+    put($("refused"), isUnknown(error) ? "The venue did not respond. Try again." : refusal);
     withdrawAfterOutage($("refused"), error);
   }
 };

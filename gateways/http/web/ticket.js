@@ -1,15 +1,16 @@
 // The order ticket. Its button names the request that it would send, and sends exactly that one.
 // Incoming data never changes what the ticket contains, and a new selection clears it.
 import {newClientOrderId} from "./api.js";
+import {cancelObstacles, forgetCancels, listOrders, obstacles, unprotectedWarning} from "./closing.js";
 import {leaveFocusBehind} from "./focus.js";
 import {misplacedByChange, misplacedLeg} from "./legs.js";
-import {absolute, decimal, grouped, money, units} from "./numbers.js";
+import {absolute, counted, decimal, grouped, money, units} from "./numbers.js";
 import {available, orderValue, preview} from "./preview.js";
 import {asText, inUnits, nextTick, onTick, price} from "./prices.js";
 import {notify, paintOutcomes, sendOrder, withdrawNotice} from "./requests.js";
-import {$, make, put} from "./rows.js";
+import {$, make, put, show} from "./rows.js";
 import {onSelectionChange, select} from "./selection.js";
-import {instrument, isOpen, position, state} from "./state.js";
+import {instrument, isOpen, may, position, state} from "./state.js";
 import {
   arrange, CHANGEABLE, contents, currentSide, fields, form, read, setSide, sideButtons, TRAILS,
   write,
@@ -36,6 +37,7 @@ const withoutEmpty = (values) =>
 /** Returns the `order` as it would be, with the request's `body` and `label`, or a `problem`. */
 function draft() {
   if (!state.account) return {problem: "You have no account to trade."};
+  if (!may("ENTER")) return {problem: "You may not trade this account."};
   const {values, problem} = read();
   if (change) return draftChange(values, problem);
   if (closing !== null && position().qty !== closing) {
@@ -46,7 +48,18 @@ function draft() {
   const order = {...withoutEmpty(values), account, symbol, side: currentSide()};
   const misplaced = misplacedLeg(order);
   if (misplaced) return {problem: misplaced};
-  return {order, body: order, label: describeOrder(order)};
+  return closing === null ? {order, body: order, label: describeOrder(order)} : draftClose(order);
+}
+
+/** A Close also has the orders that it `cancels`. They stay if the order is not expected to trade. */
+function draftClose(order) {
+  if (!state.hasOrders && +state.holdings.live_orders) return {problem: "The account's orders are not loaded."};
+  const cancels = obstacles(order), label = describeOrder(order);
+  if (!cancels.length) return {order, body: order, label};
+  if (!may("CANCEL")) return {problem: "You may not cancel the open orders of this position."};
+  const [expected] = preview(order, null, cancels);
+  if (/^(rejected|canceled)/.test(expected)) return {problem: `The position keeps its orders, because this one would be ${expected}.`};
+  return {order, body: order, cancels, label: `Cancel ${counted(cancels.length, "order")}, then ${label.replace(/^./, (first) => first.toLowerCase())}`};
 }
 
 function draftChange(values, problem) {
@@ -94,19 +107,20 @@ function suggestPrice() {
 
 export function paintTicket() {
   suggestPrice();
-  arrange(Boolean(change));
-  const {order, label, problem, replaced} = draft();
+  arrange(Boolean(change), may("ENTER"));
+  const {order, label, problem, replaced, cancels} = draft();
   const side = currentSide();
   put(button, problem ?? label, problem ? "unready" : sideClass({side}));
   button.ariaDisabled = problem || isSending ? "true" : null;
   button.dataset.account = !problem && Object.keys(state.accounts).length > 1 ? state.account : "";
   const value = order && orderValue(order);
   put($("cost"), value ? `${order.price ? "" : "about "}${money(value)}` : "");
-  const [expected, unknowns = ""] = order ? preview(order, replaced) : [""];
-  put($("forecast"), expected, expected.startsWith("rejected") ? "warn" : "");
+  const [expected, unknowns = ""] = order ? preview(order, replaced, cancels) : [""];
+  put($("forecast"), cancels ? `cancels ${listOrders(cancels)}. Then: ${expected}` : expected, expected.startsWith("rejected") ? "warn" : "");
   put(caveat, unknowns);
   put($("available"), available(side));
   $("discard").hidden = !change;
+  show("unprotected", isSending ? "" : unprotectedWarning());
   paintOutcomes();
 }
 
@@ -116,7 +130,7 @@ form.onsubmit = async (event) => {
   pressedLabel = null;
   const isRepeat = event.timeStamp - lastSent.at < REPEAT_MS && JSON.stringify(contents()) === lastSent.contents;
   if (isSending || isRepeat) return;
-  const {body, label, problem} = draft();
+  const {body, label, problem, cancels} = draft();
   if (problem) return paintTicket();
   if (seenLabel !== null && seenLabel !== label) {
     return notify("Not sent, because the order changed while you pressed the button");
@@ -129,7 +143,11 @@ form.onsubmit = async (event) => {
   const sentContents = JSON.stringify(contents());
   isSending = true;
   paintTicket();
-  const tookEffect = await sendOrder(label, identified, change?.order.order_id);
+  const isClear = !cancels || (await cancelObstacles(body, closing, cancels));
+  const tookEffect = isClear && (await sendOrder(cancels ? describeOrder(body) : label, identified, sentChange?.order.order_id));
+  // The position on the screen can be older than the response.
+  const isSent = (order) => order.client_order_id === identified.client_order_id;
+  if (cancels && [...state.orders.values()].find(isSent)?.ord_status === "FILLED") forgetCancels(body);
   isSending = false;
   const hasClosed = tookEffect && isClose && closing !== null && state.symbol === body.symbol;
   if (tookEffect && sentChange && change === sentChange) endChange();
@@ -143,6 +161,7 @@ form.onsubmit = async (event) => {
   const at = (tookEffect && sentChange) || hasClosed ? performance.now() : event.timeStamp;
   lastSent = {at, contents: JSON.stringify(contents())};
   paintTicket();
+  $("said").scrollIntoView({block: "nearest"}); // A tall ticket scrolls.
 };
 button.onpointerdown = () => {
   paintTicket();
@@ -219,7 +238,7 @@ export function beginClose(symbol) {
   load({side: held > 0n ? "SELL" : "BUY", ord_type: "MARKET", order_qty: decimal(absolute(held))});
   closing = position().qty;
   showTicket();
-  closingNotice = notify(`Closing the position in ${symbol}`, "Check the order, and then send it");
+  closingNotice = notify(`Closing the position in ${symbol}`, "Check the order and its preview, and then send it");
 }
 
 export function beginOrder(side) {

@@ -58,7 +58,7 @@ export function write(values) {
 }
 
 /** Show the fields that belong to the order type, the time in force and the side. */
-export function arrange(isChange) {
+export function arrange(isChange, mayTrade) {
   const chosen = [fields.ord_type.value, fields.time_in_force.value, side];
   for (const input of inputs) {
     const label = input.closest("label");
@@ -67,7 +67,7 @@ export function arrange(isChange) {
     label.hidden = (appliesTo && !appliesTo.some((word) => chosen.includes(word))) || (isChange && isLeg);
     input.disabled = label.hidden || (isChange && !CHANGEABLE.includes(input.name));
   }
-  for (const button of sideButtons) button.disabled = isChange;
+  for (const button of sideButtons) button.disabled = isChange || !mayTrade;
   $("near").hidden = fields.price.disabled;
 }
 

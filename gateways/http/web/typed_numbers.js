@@ -64,6 +64,8 @@ export function explain({problem, meanings}, typed, label, example) {
   if (problem !== "ambiguous") return `Enter ${/^[aeiou]/i.test(label) ? "an" : "a"} ${label} such as ${grouped(example)}.`;
   const [smaller, larger] = meanings;
   const hasTooManyDecimals = /\.\d{3}$/.test(smaller) && typed.includes(".");
-  const advice = hasTooManyDecimals ? `Enter ${larger}, or use fewer decimal places` : `Enter ${smaller} or ${larger}`;
-  return `The ${label} ${typed.trim()} is ambiguous. ${advice}.`;
+  const advice = hasTooManyDecimals
+    ? "has three decimal places. Use fewer, and no point between thousands"
+    : `is ambiguous. Enter ${smaller} or ${larger}`;
+  return `The ${label} ${typed.trim()} ${advice}.`;
 }

@@ -6,11 +6,28 @@ import {localText, venueZone} from "./venue_time.js";
 const WORDS = {
   NEW: "open",
   PRE_OPEN: "pre-open",
-  IOC_REMAINDER: "not enough liquidity",
-  USER: "requested by the user",
-  LINKED: "caused by a linked order",
-  DIVIDEND: "a dividend has left the order no positive price",
+};
+const CANCEL_CAUSES = {
+  CLOSED: "the trading day ended",
+  COLLAR: "it reached its price collar",
+  CROSS: "its auction ended",
   DELISTED: "the instrument was delisted",
+  DIVIDEND: "a dividend has left the order no positive price",
+  HALTED: "it would have traded outside a price band",
+  IOC_REMAINDER: "not enough liquidity",
+  LINKED: "caused by a linked order",
+  POST_ONLY: "it was post only, and would have traded",
+  SELF_TRADE: "it would have traded with your own order",
+  SPLIT: "it could not be adjusted for a split",
+  SUPERVISORY: "requested by the venue's staff, or by another session",
+  SYSTEM: "a disconnect, a rejected replace or a risk control",
+  TIMEOUT: "its expiry time passed",
+  USER: "requested by the user",
+  CLOSE_ONLY: "the position is close-only",
+  DAY_LIMIT: "the account reached a daily limit",
+  EXPOSURE_LIMIT: "it exceeded the exposure limit",
+  PRICE_COLLAR: "its price was outside the collar",
+  VALUE_ABOVE_MAX: "it exceeded the maximum order value",
 };
 export const TIMES_IN_FORCE = {
   DAY: "Day", IOC: "IOC", FOK: "FOK", GTC: "GTC", GTD: "GTD", GTT: "GTT",
@@ -21,6 +38,7 @@ const POST_ONLY = {CANCEL: "post only", SLIDE: "post only (reprice)"};
 const TRIGGERS = {BEST_PRICE: "triggered by the best price", IF_TOUCHED: "if touched"};
 
 export const inWords = (word) => WORDS[word] ?? (word ?? "").toLowerCase().replaceAll("_", " ");
+export const cancelCause = (word) => CANCEL_CAUSES[word] ?? inWords(word);
 export const capitalized = (text) => text.replace(/^./, (first) => first.toUpperCase());
 /** The name of a field, an operation or a report as a label, as in "Max open orders". */
 export const labelOf = (name) => capitalized(name.replaceAll(/[_-]/g, " ").replace(/\b(id|api|isin)(?=s?\b)/g, (word) => word.toUpperCase()));
@@ -34,6 +52,7 @@ export function pricing(order) {
   const labeled = (label, name) =>
     order[name] ? [`${label} ${grouped(price(order[name], order.symbol))}`] : [];
   const limit = labeled("limit", "price");
+  if (order.is_triggered) return [labeled("triggered stop", "stop_price")[0] ?? "triggered stop", ...(type.endsWith("LIMIT") ? limit : [])];
   if (type in PEGS) return [PEGS[type], ...labeled("offset", "peg_offset"), ...limit];
   if (type === "MARKET_TO_LIMIT" && !order.price) return ["at market to limit"];
   if (!type.includes("STOP")) return order.price && type !== "MARKET" ? labeled("at", "price") : ["at market"];

@@ -32,14 +32,15 @@ def test_a_console_receives_the_quotes_that_it_shows(monkeypatch):
                 await request(socket, show=["OAK"])
                 assert list(await quotes(socket)) == ["OAK"]
             await request(second, show=["YEW"], hide=["OAK"])
-            assert await quotes(second) == {"YEW": ["HALTED", None, "50"]}
+            assert await quotes(second) == {"YEW": ["HALTED", None, "50", False, "1:1 0"]}
+            assert await quotes(second) == {"YEW": ["HALTED", None, "50", True, "1:1 0"]}
             await trade(world.api, "100.25")
             quote = (await quotes(first))["OAK"]
             if quote[1] is None:  # The feed has run between the trade's two orders.
                 quote = (await quotes(first))["OAK"]
             assert quote[:2] == ["CONTINUOUS", "100.25"]
             world.own("set-phase", symbol="YEW", phase="CLOSED")
-            assert await quotes(second) == {"YEW": ["CLOSED", None, "50"]}
+            assert await quotes(second) == {"YEW": ["CLOSED", None, "50", False, "1:1 0"]}
             for show, code in ((["NONE"], "NOT_FOUND"), (["OAK"] * 1_001, "MALFORMED")):
                 await request(first, show=show)
                 assert (await until(first, "error"))[0]["code"] == code
