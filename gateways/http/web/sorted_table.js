@@ -93,7 +93,7 @@ export class SortedTable {
 
 function numberCell({read, decimalsMin, format}, rows) {
   const decimals = rows.reduce((most, row) => Math.max(most, decimalsOf(padded(read(row) ?? "0", 0))), decimalsMin);
-  return (row) => (read(row) === null ? ["none", "soft"] : [format(padded(read(row), decimals)), ""]);
+  return (row) => (read(row) === null ? ["none", "soft"] : [format(padded(read(row), decimals)), format === grouped ? "" : "wrapped"]);
 }
 
 function textCell(column) {

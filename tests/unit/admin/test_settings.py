@@ -115,7 +115,7 @@ def test_errors_and_notes_name_methods_and_arguments(admin):
         admin.deposit("GST", "2", key=1)
     with pytest.raises(InvalidField, match="at least one of max_order_qty, max_order_value"):
         admin.set_limits("GST")
-    with pytest.raises(InvalidField, match='such as "10.5", or a Python Decimal'):
+    with pytest.raises(InvalidField, match=r'such as "10\.5", or a Python Decimal'):
         admin.deposit("GST", 0.1)
     with pytest.raises(InvalidField, match="'NaN' is not a decimal number"):
         admin.deposit("GST", "NaN")
