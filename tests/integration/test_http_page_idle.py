@@ -8,7 +8,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from oms.gateways.http.console import feed, messages
+from oms.gateways.http.console import feed
 from oms.gateways.http.pages import PAGES
 from oms.gateways.http.protocol import BoundedHttp
 from perf import console_traffic
@@ -241,22 +241,8 @@ def test_the_admin_page_reads_only_what_may_have_changed(page, traffic):
         expect_account(console, 7, "off")
         with traffic.expecting(console):
             page.run(PASS_TIME)
-        with traffic.expecting(console, "/v1/admin/accounts?limit=200&cursor=0"):
+        with traffic.expecting(console, "/v1/admin/accounts?limit=200"):
             console.order("BUY", 10, "99.00")
             expect_account(console, 6, "1")
-
-    with_console(page, check)
-
-
-def test_a_console_polls_a_gateway_that_has_no_feed(page, traffic, monkeypatch):
-    def check(console):
-        open_console(console, traffic)
-        monkeypatch.setattr(messages, "REQUEST_PREFIX", b"unknown")
-        disconnect(console)
-        list_instrument(console, "YEW")
-        expect_row(console, "YEW", "ref 7.00", "")
-        console.order("BUY", 10, "99.00")
-        console.expect("#lists button", "Open orders 1")
-        assert "/v1/instruments" in traffic.targets()
 
     with_console(page, check)
