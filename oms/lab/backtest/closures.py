@@ -5,7 +5,7 @@ turns into changes of the phase. Every closure and halt ends with an auction, so
 has waited gets the new price, and not its limit.
 """
 
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 from collections.abc import Iterator
 from enum import IntEnum
 from operator import itemgetter
@@ -20,7 +20,7 @@ from oms.replay.packets import Integers
 from oms.replay.recording import Recording
 
 CURRENT_NS_MIN: Final = NS  # The last book before a silence can be traded for at least this long.
-AUCTION_NS: Final = NS  # A book of individual orders takes this long to build up.
+AUCTION_NS: Final = NS  # A book takes this long to build up.
 FIRST_QUOTE_NS_MAX: Final = 60 * NS  # An auction waits this long for the quote after a trade.
 
 
@@ -41,8 +41,11 @@ class _Added(NamedTuple):
     signal: Signal
 
 
-def blocks_with_closures(recorded: Recording) -> Iterator[Messages]:
-    """The messages of a recording and of its closures, in blocks."""
+def blocks_with_closures(recorded: Recording, day_start_ns: int) -> Iterator[Messages]:
+    """The messages of a recording and of its closures, in blocks.
+
+    `day_start_ns` is the time of the first message of any instrument, since 1970.
+    """
     messages, silences = recorded.messages, silences_of(recorded)
     times_ns = messages["time_ns"]
     if recorded.disorder.delayed:
@@ -51,7 +54,10 @@ def blocks_with_closures(recorded: Recording) -> Iterator[Messages]:
     signals = dict.fromkeys(silences.gaps, Signal.GAP) | dict.fromkeys(
         silences.nights, Signal.NIGHT
     )
-    added = list(_auctions_after_halts(recorded, times_ns))
+    added = [
+        *_first_auction(recorded, times_ns, day_start_ns - recorded.midnight_ns),
+        *_auctions_after_halts(recorded, times_ns),
+    ]
     for (start_ns, end_ns), signal in sorted(signals.items()):
         place = bisect_right(times_ns, start_ns)
         added += (
@@ -64,7 +70,8 @@ def blocks_with_closures(recorded: Recording) -> Iterator[Messages]:
     if recorded.lasts_to_final_quote:
         added.append(_Added(len(messages), last_ns, Signal.LAST_QUOTE))
     added.append(_Added(len(messages), last_ns + current_ns, Signal.END))
-    parts, done = [], 0
+    parts: list[Messages] = []
+    done = 0
     for place, time_ns, signal in added:
         signal_row = np.array([(time_ns, Kind.HALT, -1, 0, 0, signal)], messages.dtype)
         parts += messages[done:place], signal_row
@@ -72,14 +79,22 @@ def blocks_with_closures(recorded: Recording) -> Iterator[Messages]:
     return held_blocks(*parts)
 
 
-def _auctions_after_halts(recorded: Recording, times_ns: Integers) -> Iterator[_Added]:
-    messages, is_halted = recorded.messages, False
-    places = np.flatnonzero(messages["kind"] == Kind.HALT).tolist()
+def _first_auction(recorded: Recording, times_ns: Integers, day_start_ns: int) -> Iterator[_Added]:
+    """An order waits for an instrument that begins closed, or later than another one."""
+    kinds, first_ns = recorded.messages["kind"], int(times_ns[0])
+    halts = np.flatnonzero(kinds == Kind.HALT)
     # Nasdaq's files state their halts. Other data shows a call only once its book is crossed, so
     # the exchange has been closed since the start if no trade precedes that call.
-    if places and not recorded.is_nasdaq and (messages["kind"][: places[0]] < Kind.EXECUTE).all():
-        yield _Added(0, int(times_ns[0]), Signal.CALL)
-    for place in places:
+    if len(halts) and not recorded.is_nasdaq and (kinds[: halts[0]] < Kind.EXECUTE).all():
+        yield _Added(0, day_start_ns, Signal.CALL)
+    elif first_ns > day_start_ns + AUCTION_NS:
+        yield _Added(0, day_start_ns, Signal.CALL)
+        yield _end_of_auction(recorded, times_ns, 0, first_ns)
+
+
+def _auctions_after_halts(recorded: Recording, times_ns: Integers) -> Iterator[_Added]:
+    messages, is_halted = recorded.messages, False
+    for place in np.flatnonzero(messages["kind"] == Kind.HALT).tolist():
         state, time_ns = messages["price"][place], int(times_ns[place])
         if state == RESUMED and is_halted:
             yield _Added(place, time_ns, Signal.CALL)
@@ -92,16 +107,16 @@ def _end_of_auction(recorded: Recording, times_ns: Integers, first: int, start_n
 
     It ends at the time of its last message, so that a strategy which that message wakes can trade.
     """
-    kinds = recorded.messages["kind"]
-    if recorded.queue_model:  # An update of price levels is complete, but a trade can precede it.
+    kinds, stop = recorded.messages["kind"], first
+    if recorded.queue_model:  # An update of price levels is never divided. A trade can precede it.
         stop = bisect_right(times_ns, start_ns, first)
         if (kinds[first:stop] >= Kind.EXECUTE).any():
             quoted = (
                 kinds[first : bisect_right(times_ns, start_ns + FIRST_QUOTE_NS_MAX)] == Kind.NEW
             )
-            stop = bisect_right(times_ns, times_ns[first + int(quoted.argmax())], first)
-    else:
-        stop = bisect_right(times_ns, start_ns + AUCTION_NS, first)
-        is_trade = np.isin(kinds[first:stop], (Kind.EXECUTE, Kind.EXECUTE_HIDDEN))
-        stop = first + int(is_trade.argmax()) if is_trade.any() else stop
+            start_ns = int(times_ns[first + int(quoted.argmax())])
+            stop = bisect_right(times_ns, start_ns, first)
+    further = kinds[stop : bisect_left(times_ns, start_ns + AUCTION_NS, stop)]
+    is_trade = np.isin(further, (Kind.EXECUTE, Kind.EXECUTE_HIDDEN))
+    stop += int(is_trade.argmax()) if is_trade.any() else len(further)
     return _Added(stop, int(times_ns[stop - 1]) if stop > first else start_ns, Signal.OPEN)

@@ -20,7 +20,12 @@ from oms.replay.progress import Bar, no_bar
 def tape_of(listings: Sequence[Listing], *, bar: Bar = no_bar) -> tuple[Tape, list[Counts]]:
     """One tape with all recordings in the order of their times, and the counts of each."""
     writer = StepWriter()
-    blocks = {_book_of(one, writer): blocks_with_closures(one.recorded) for one in listings}
+    start_ns = min(
+        one.recorded.midnight_ns + int(one.recorded.messages["time_ns"][0]) for one in listings
+    )
+    blocks = {
+        _book_of(one, writer): blocks_with_closures(one.recorded, start_ns) for one in listings
+    }
     unfinished = list(blocks)
     done, total = 0, sum(len(one.recorded.messages) for one in listings)
     with bar("preparing the replay", total, "messages") as progress:

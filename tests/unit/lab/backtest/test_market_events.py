@@ -115,6 +115,20 @@ def test_a_day_order_expires_and_a_gtc_order_gets_the_opening_price(morning_s, f
     assert not log or prices(kept.day.result()) == [90.1]
 
 
+def test_an_auction_waits_for_a_book_that_is_rebuilt_row_by_row():
+    rows = [(DAY_S + nth / 1_000, *row[1:]) for nth, row in enumerate(moved(0, 90.0, 90.1))]
+    day = level_day([*BOOK, *BUSY, *rows, (DAY_S + 5, "bid", 90.0, 5)])
+    assert prices(day.backtest(bid_late, tif="GTC")) == [90.1]
+
+
+@pytest.mark.parametrize("first", ["AA", "BB"])
+def test_an_order_gets_the_first_price_of_an_instrument_that_begins_later(first):
+    late = [(50, *row[1:]) for row in BOOK] + BUSY[510:]
+    days = dict.fromkeys((first, "AA", "BB"), table([*BOOK, *BUSY])) | {"AA": table(late)}
+    day = Market.day(days, trades={symbol: table([]) for symbol in days}, tick="0.1")
+    assert prices(day.backtest(lambda s: s["AA"].buy(1_050, 10))) == [100.1]
+
+
 def test_a_market_that_never_closes_keeps_its_day_orders():
     rows = [(minute * 60, "bid", 100.0, 501 + minute) for minute in range(1, 1_500)]
     day = level_day([*BOOK, *rows, *moved(1_500 * 60, 99.0, 99.4)])
