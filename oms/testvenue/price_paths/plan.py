@@ -22,7 +22,7 @@ _STRIDE_BPS_MAX: Final = 100  # A move trades this often, even if that makes it 
 _BPS: Final = 10_000
 # These are the percentages of a candle's period at which its four prices are reached. The rest of
 # the period is a reserve for delays.
-_CANDLE_PERCENTS: Final = (2, 27, 52, 77)
+_CANDLE_PERCENTS: Final = (0, 25, 50, 75)
 
 
 class Segment(NamedTuple):

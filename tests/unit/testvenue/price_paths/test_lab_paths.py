@@ -207,6 +207,15 @@ def test_a_stop_sells_within_a_candle_that_opens_at_its_low(candle, has_bid):
     assert (order.wait(timeout=1).name, order.avg_price) == ("FILLED", 8_500 * CENT)
 
 
+def test_a_market_order_at_the_start_of_a_period_fills_within_its_candle():
+    market = new_market()
+    client = market.client()
+    market.paths.start("OAK", "candles f every 60s", files={"f": "1704067200,98,99,97,98"})
+    market.sleep(60.05 - market._venue.now_ns % (60 * NS) / NS)
+    order = client.enter("OAK", "BUY", 10, None)
+    assert (order.wait(timeout=1).name, order.avg_price) == ("FILLED", 9_801 * CENT)
+
+
 def test_a_market_order_fills_at_any_moment_around_the_auction_of_a_gap():
     market = new_market(latency_ms=1)
     client = market.client()
