@@ -55,6 +55,7 @@ def run_bot(
     """
     require_linux("run-bot", "a network namespace")
     from oms.datadir import paper_mark
+    from oms.datadir.privacy import BOTS
     from oms.local.testvenue.bot_access import fix_access
     from oms.local.venue import LocalVenue
     from oms.testvenue.bots.launch import run
@@ -63,7 +64,7 @@ def run_bot(
     venue, key = LocalVenue.open(data), own_key(data, login)
     if paper_mark.read(data):
         print(paper_mark.NOTICE, file=sys.stderr)
-    directory = copy or data / "bots" / login.upper()
+    directory = copy or data / BOTS / login.upper()
     with kept_copy(directory) as kept, tempfile.TemporaryDirectory(prefix="quorate-fix-") as folder:
         with contextlib.closing(venue):
             access = fix_access(venue, login, _password_of(data, login), Path(folder))

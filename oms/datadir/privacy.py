@@ -14,6 +14,7 @@ from typing import Final
 
 # A secret that others could read is refused at the start, so that the operator learns of it.
 _KEYS: Final = "keys"
+BOTS: Final = "bots"  # The files of bots keep their modes, so only this directory is closed.
 _HISTORY: Final = "history"
 _DATABASE: Final = "history.sqlite"
 _DATABASE_SUFFIXES: Final = ("", "-wal", "-shm", "-journal")
@@ -31,8 +32,8 @@ def make_private(data: Path) -> None:
         for path in (parent / name for name in directories + files):
             is_for_readers = is_shared and path.is_relative_to(history)
             _restrict(path, owner, of_readers if is_for_readers else 0)
-        if parent == data and _KEYS in directories:
-            directories.remove(_KEYS)
+        if parent == data:
+            directories[:] = set(directories) - {_KEYS, BOTS}
     database = (history / _DATABASE).resolve()
     for suffix in _DATABASE_SUFFIXES:
         _restrict(database.with_name(database.name + suffix), owner, of_readers)

@@ -106,6 +106,14 @@ def test_a_start_keeps_the_access_of_the_group_that_reads_the_database(tmp_path)
     assert stat.S_IMODE(elsewhere.stat().st_mode) == 0o644
 
 
+def test_the_files_of_a_bot_keep_their_modes_in_a_closed_directory(tmp_path):
+    script = tmp_path / "bots/GUEST/files/run.sh"
+    script.parent.mkdir(parents=True)
+    script.touch(0o755)
+    make_private(tmp_path)
+    assert [path.stat().st_mode & 0o777 for path in (tmp_path / "bots", script)] == [0o700, 0o755]
+
+
 def test_the_neighbors_of_a_linked_database_keep_their_permissions(tmp_path):
     database, neighbor = tmp_path / "q", tmp_path / "quotes.csv"
     for path in database, neighbor:
