@@ -201,6 +201,7 @@ def two_days(columns, first, second):
         (",Adj Close", "1.16,23.2", "18.08,18.08", "1:20"),
         (",Adj Close", "100,80", "81,81", "5:4"),
         (",Adj Close,Stock Splits", "100,100,0", "20,20,5.0", "5:1"),
+        (",Adj Close,Stock Splits", "0.053,0.053,0.4406", "0.1203,0.1203,0", "4:9"),
         ("", "499.23", "127.58", "4:1"),
         ("", "100", "67", "3:2"),
         ("", "4.52", "44.89", "1:10"),
@@ -220,11 +221,27 @@ def test_an_unadjusted_split_is_named_with_its_date(columns, first, second, rati
         (",Adj Close", "100,90", "50,45"),
         (",Adj Close", "100,-3", "100,inf"),
         (",Adj Close,Stock Splits", "100,80,0", "80,80,0"),
+        (",Adj Close,Stock Splits", "19,19,0", "1.47,1.47,0"),
+        (",Adj Close,Stock Splits", "214,214,0.47", "100,100,0"),
         ("", "100", "75"),
     ],
 )
 def test_adjusted_prices_dividends_and_crashes_are_no_splits(columns, first, second):
     assert len(read_candles(two_days(columns, first, second), "f").candles) == 2
+
+
+@pytest.mark.parametrize(
+    ("content", "factor"),
+    [
+        (two_days(",Adj Close,Stock Splits", "3501,3501,0", "35.01,35.01,0"), 100),
+        (two_days(",Adj Close", "69,69", "1173,1173"), 17),
+        (f"{HEADER}\n2024-05-02,58,60,0.6,0.6\n2024-05-01,58,58,58,58".encode(), 100),
+    ],
+)
+def test_a_change_of_the_unit_is_named_with_its_date(content, factor):
+    with pytest.raises(InvalidArgument, match=f"line 2: on 2024-05-02, .* factor of {factor},"):
+        read_candles(content, "f")
+    assert parse_path("candles f scaled with gaps", lambda _: content)
 
 
 def test_with_gaps_accepts_only_what_resembles_a_split():
