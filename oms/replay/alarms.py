@@ -11,9 +11,11 @@ class Alarm(StrEnum):
     """A kind of fault. docs/reference/data-alarms.md has the conditions."""
 
     BEST_PRICES = auto()
+    CROSSED_QUOTES = auto()
     EXECUTIONS = auto()
     FLAGGED_GAP = auto()
     LOT = auto()
+    MISSING_QUOTES = auto()
     MISSING_TIMES = auto()
     MISSING_TRADES = auto()
     MIXED_QUOTES = auto()

@@ -26,6 +26,7 @@ from oms.replay.lobster import QUOTE, Quotes
 from oms.replay.lots import Rounding, nearest_lots
 from oms.replay.packets import Integers
 from oms.replay.progress import Bar
+from oms.replay.reach import Outages, outages_of, unreached_trades
 from oms.replay.refusal import refusal
 from oms.replay.rescaling import with_price_unit
 from oms.replay.scaling import FAR_PRICES, Increments, PriceRange, Scale
@@ -57,20 +58,28 @@ class _Scaled(NamedTuple):
 
 def infer_orders(
     changes: DecimalChanges, feed: Feed, name: str, queue: str | None, bar: Bar,
-    increments: Increments, *, quotes: Quotes | None = None,
+    increments: Increments, *, quotes: Quotes | None = None, every_quote: Quotes | None = None,
 ) -> Converted:  # fmt: skip
     """Convert the changes. Their prices and sizes are overwritten, which saves memory.
 
-    `quotes` has a DECIMAL_QUOTE for each second, if the rows state the best prices.
+    `quotes` has a DECIMAL_QUOTE for each second, if the rows state the best prices, and
+    `every_quote` then has one for each row.
     Raises: SettingsError.
     """
     model = queue or DEFAULT_MODEL
     scale = _scale_of(changes, increments, name)
     rounding = Rounding(scale.units.quantity_text(scale.lot), LEVEL_SIZE_MAX // scale.lot)
+    unreached = None if every_quote is None else _unreached(changes, every_quote, feed)
     whole, tick, skipped = _scale_in_place(changes, scale, rounding)
     best = stated_quotes(whole) if quotes is None else _scaled_quotes(quotes, scale)
+    outages = _outages(whole, best, feed)
+    unreached = _unreached(whole, best, feed) if unreached is None else unreached
+    unreached_count = int(np.count_nonzero(whole.prices[unreached]))
+    whole.prices[unreached] = 0
     inferred = orders_of(whole, feed, model, name, bar, order_max=ORDER_QTY_MAX // scale.lot)
-    faults = (*rounding.faults(), *side_faults(whole, best, inferred))
+    inferred = inferred._replace(off_book=inferred.off_book + unreached_count)
+    unexplained = inferred._replace(off_book=inferred.off_book - outages.trades)
+    faults = (*rounding.faults(), *side_faults(whole, best, unexplained), *outages.faults)
     if inferred.off_book:
         best = _without_skipped_trades(best, whole)
     mark_outdated(best, whole)
@@ -84,6 +93,19 @@ def infer_orders(
         remarks=(*scale.remarks, *rounding.remarks(), *_remarks(inferred, feed)), faults=faults,
     ).with_skipped(skipped | {OFF_BOOK: inferred.off_book})  # fmt: skip
     return with_price_unit(converted, scale.stated_units, name)
+
+
+def _unreached(changes: DecimalChanges | IntegerChanges, quotes: Quotes, feed: Feed) -> Integers:
+    if feed.touch is None:
+        return np.zeros(0, np.int64)
+    return unreached_trades(changes.times_ns, changes.kinds, changes.prices, quotes, feed.touch)
+
+
+def _outages(changes: IntegerChanges, best: Quotes, feed: Feed) -> Outages:
+    if feed.touch is None:
+        return Outages()
+    trades = np.flatnonzero(changes.kinds == Change.TRADE)
+    return outages_of(changes.times_ns[trades], changes.prices[trades], best)
 
 
 def _without_skipped_trades(best: Quotes, changes: IntegerChanges) -> Quotes:

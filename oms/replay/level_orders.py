@@ -9,7 +9,7 @@ Called by `level_conversion.py`. Pure. Only the last rule looks at later changes
 * Changes with the same time are one update, in which the falls come before the rises.
 * A snapshot replaces the book. The levels that it repeats keep their queues.
 * A trade from a separate table is skipped if it passes a level that no update then touches. It is a
-  block trade or a late report.
+  block trade or a late report. `reach.py` has already skipped those beyond the next best prices.
 """
 
 from enum import Enum, auto
@@ -105,13 +105,16 @@ def orders_of(
     )  # fmt: skip
 
 
-def _later_updates(changes: IntegerChanges, touch: Touch | None) -> compiled.LaterUpdates | None:
+def update_due_ns(times_ns: Integers, kinds: npt.NDArray[np.uint8], touch: Touch) -> int:
     """An update is due within a second, or within two periods of a slower combined feed."""
-    if touch is None:
-        return None
-    pauses_ns = np.diff(changes.times_ns[:BLOCK][changes.kinds[:BLOCK] != Change.TRADE])
+    pauses_ns = np.diff(times_ns[:BLOCK][kinds[:BLOCK] != Change.TRADE])
     is_combined = touch is Touch.CHANGE and pauses_ns.any()
     period_ns = int(pauses_ns[pauses_ns > 0].min()) if is_combined else 0
-    return compiled.LaterUpdates(
-        changes, within_ns=max(NS, 2 * period_ns), needs_removal=touch is Touch.REMOVAL
-    )
+    return max(NS, 2 * period_ns)
+
+
+def _later_updates(changes: IntegerChanges, touch: Touch | None) -> compiled.LaterUpdates | None:
+    if touch is None:
+        return None
+    within_ns = update_due_ns(changes.times_ns, changes.kinds, touch)
+    return compiled.LaterUpdates(changes, within_ns=within_ns, needs_removal=touch is Touch.REMOVAL)

@@ -19,6 +19,8 @@ from oms.replay.us_stocks import FINRA, are_consolidated, is_tape_code
 
 _ONE_NAME: Final = 'give all trades the same name, for example trades.assign(exchange="NYSE")'
 _QUOTES_MIN: Final = 20  # Fewer quotes can look defective by chance.
+_CROSSED_SHARE_MAX: Final = 1 / 3
+_SWAPPED_RATIO_MIN: Final = 9  # Swapped sides have this many crossed quotes for each regular one.
 _ROUND_LOT_RATIO: Final = 10  # between a large trade and the median quote
 _ROUND_LOT: Final = 100
 _ROUND_LOT_MIN: Final = 10  # Only stocks above $10,000 have a smaller round lot.
@@ -40,14 +42,21 @@ _PRICE_TOLERANCE: Final = 1e-13  # This share of a price covers the rounding err
 
 
 def side_faults(quotes: Quotes) -> tuple[str, ...]:
-    """Report swapped sides, and a table that has a separate row for each side."""
+    """Report swapped sides, stale sides, and a table that has a separate row for each side."""
     if len(quotes) < _QUOTES_MIN:
         return ()
     bids, asks = quotes["bid"], quotes["ask"]
-    if np.mean((bids > asks) & (asks > 0)) > 0.5:
+    crossed = np.mean((bids > asks) & (asks > 0))
+    if crossed > _CROSSED_SHARE_MAX:
+        if crossed < _SWAPPED_RATIO_MIN * np.mean((bids > 0) & (bids < asks)):
+            fault = (
+                f"{crossed:.0%} of the quotes are crossed, but swapped sides would cross nearly "
+                "all, so check whether the best quotes include an exchange's stale quotes"
+            )
+            return (Alarm.CROSSED_QUOTES.fault(fault),)
         return (
             Alarm.SWAPPED_QUOTES.fault(
-                "most quotes are crossed, so check that the bid and the ask are not swapped"
+                "nearly all quotes are crossed, so check that the bid and the ask are not swapped"
             ),
         )
     if bids.any() and asks.any() and not ((bids > 0) & (asks > 0)).any():

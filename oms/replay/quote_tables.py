@@ -113,7 +113,9 @@ def read_quotes(
     changes = _changes(quotes, trades, next_quotes, table.name)
     best = _last_of_seconds(quotes, trades)
     feed = FEED._replace(touch=Touch.CHANGE if is_sampled(quotes) else Touch.REMOVAL)
-    converted = infer_orders(changes, feed, table.name, queue, bar, increments, quotes=best)
+    converted = infer_orders(
+        changes, feed, table.name, queue, bar, increments, quotes=best, every_quote=quotes
+    )
     skipped |= {
         f"trades away from the exchanges (exchange {FINRA})": trade_rows.off_exchange,
         "trades before or after the quotes": len(listed) - len(trades),

@@ -12,9 +12,11 @@ _COMPLETE: Final = "use the complete data of one instrument, in its original ord
 # The cause of any other alarm states how to correct the data.
 _CORRECTIONS: Final[dict[str, str]] = {
     Alarm.BEST_PRICES: _COMPLETE,
+    Alarm.CROSSED_QUOTES: "compute the best quotes without the exchanges whose quotes are stale",
     Alarm.EXECUTIONS: f"{_COMPLETE}, and orderbook= with a LOBSTER file",
     Alarm.FLAGGED_GAP: "use data that ends before the gap, or begins with a snapshot after it",
     Alarm.LOT: "give a smaller lot=",
+    Alarm.MISSING_QUOTES: "use complete quotes or levels, or remove the trades of such a period",
     Alarm.MISSING_TIMES: "export the data with the ts_event of every record",
     Alarm.REJECTED_ORDERS: "give the instrument's true tick=, or a larger lot= for huge sizes",
     Alarm.REVERSED_TRADES: "give reverse_trades=True",

@@ -339,6 +339,7 @@ def test_only_the_named_alarm_is_accepted_and_every_result_shows_it():
     [
         pytest.param([(5.101, 99.99, 300, 100.01, 200)], 0, id="the bid stays"),
         pytest.param([(7.101, 99.90, 200, 100.01, 200)], 0, id="the bid falls much later"),
+        pytest.param([(5.101, 99.98, 200, 100.01, 200)], 0, id="the bid falls by one tick"),
         pytest.param([(5.101, 99.90, 200, 100.01, 200)], 100, id="the bid falls"),
         pytest.param([(5.101, 0, 0, 100.01, 200)], 100, id="the bid leaves"),
     ],
@@ -377,3 +378,47 @@ def test_a_trade_through_levels_fills_only_if_an_update_touches_each(direction, 
     run = day.backtest(lambda s: (s.buy if direction > 0 else s.sell)(100 - direction * 3, 10))
     assert run.summary.position == direction * position
     assert day.agreements[0].skipped.get(OFF_BOOK, 0) == (not position)
+
+
+@pytest.mark.parametrize(("price", "position"), [(99.90, 100), (97, 0)])
+def test_a_trade_between_samples_fills_only_near_them(price, position):
+    quotes = [(second, 99.99, 200 + 10 * second, 100.01, 200) for second in range(9)]
+    quotes, trades = frames(quotes, [(4.5, price, 500)])
+    run = Market.day(quotes, trades=trades).backtest(lambda s: s.buy(9_995, 100))
+    assert run.summary.position == position
+
+
+def drifting_market():
+    """For ten minutes, the quote rises by a tick every ten seconds, and its bid trades."""
+    bids = [round(100 + second // 10 / 100, 2) for second in range(600)]
+    quotes = [
+        (at, bid, 200 + at % 2 * 100, round(bid + 0.02, 2), 200) for at, bid in enumerate(bids)
+    ]
+    return frames(quotes, [(at + 0.25, bid, 100) for at, bid in enumerate(bids)])
+
+
+@pytest.mark.parametrize("is_frozen", [False, True])
+def test_an_outage_of_the_quotes_is_an_alarm_until_its_trades_are_removed(is_frozen):
+    quotes, trades = drifting_market()
+    is_lost = (quotes.index >= 200) & (quotes.index < 290)
+    frozen = quotes.mask(pd.Series(is_lost), axis=0).ffill().assign(time=quotes.time)
+    # The first 20 trades of the outage are still within the last quote.
+    with pytest.raises(InvalidArgument, match=r"detail: missing_quotes: .*:19 to .*:50 .* 70 tr"):
+        Market.day(frozen if is_frozen else quotes[~is_lost], trades=trades)
+    assert not Market.day(quotes[~is_lost], trades=trades[~is_lost]).agreements[0].problems
+
+
+def test_a_quiet_quote_and_slow_samples_are_no_outage():
+    quotes, trades = drifting_market()
+    is_quiet = (quotes.index >= 200) & (quotes.index < 290)
+    at_the_bid = trades.assign(price=trades.price.mask(is_quiet, quotes.bid_price[199]))
+    assert not Market.day(quotes[~is_quiet], trades=at_the_bid).agreements[0].problems
+    assert not Market.day(quotes[::60], trades=trades).agreements[0].problems
+
+
+@pytest.mark.parametrize("swap_quotes", [False, True])
+def test_stale_quotes_that_cross_half_of_the_rows_are_not_taken_for_swapped_ones(swap_quotes):
+    quotes, trades = busy_market()
+    stale = quotes.assign(ask_price=quotes.ask_price.clip(upper=104.5))
+    with pytest.raises(InvalidArgument, match=r"(?s)detail: crossed_quotes: .*hint: .* stale"):
+        Market.day(stale, trades=trades, swap_quotes=swap_quotes)
