@@ -179,6 +179,12 @@ _add_attribute("lot", StrategyCall.CALL_LOT, is_float=True)
 _add_attribute("cash", StrategyCall.CALL_CASH, is_float=True)
 
 
+@overload_attribute(StrategyType, "is_trading")
+def _is_trading(_s):
+    call = int(StrategyCall.CALL_IS_TRADING)
+    return lambda _s: _call(_s, call, 0, 0, 0, 0, 0) != 0
+
+
 @overload_method(StrategyType, "step", prefer_literal=True)
 def _step(s, seconds=0, ms=0, ns=0, until=None):
     _require_integers(ns=ns)

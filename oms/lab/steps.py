@@ -28,8 +28,8 @@ MARKED: Final = 2  # `detail` is an order's number << 32 | the most that it may 
 EXECUTION: Final = 4  # the aggressor of a recorded execution
 CONTINUED: Final = 8  # a further part of the same recorded execution
 PHASE: Final = 16  # The step changes the phase.
-CANCELS: Final = 32  # The step cancels the strategy's orders in the instrument.
-EXPIRES: Final = 64  # The step ends the strategy's day orders in the instrument.
+CANCELS: Final = 32  # The step cancels the strategy's day orders in the instrument.
+EXPIRES: Final = 64  # The strategy's day orders in the instrument expire.
 
 # The forms of each instrument. The form for selling follows the one for buying.
 ORDER: Final = 0

@@ -383,7 +383,7 @@ cdef int cut_back(State* state, Tape tape, const Mark* mark) except -1:
 
 
 cdef int finish_phase_change(State* state, Tape tape, uint16_t flags) except -1:
-    """Complete an auction, and end the new participant's orders that the step's flags select."""
+    """Complete an auction, and end the new participant's day orders if the step's flags ask."""
     cdef uint32_t slot, instrument_id = (<PhaseRecord*>&tape.expanded.record).instrument_id
     cdef bint is_expiry = flags & STEP_EXPIRES != 0
     cdef const Order* order
@@ -394,7 +394,7 @@ cdef int finish_phase_change(State* state, Tape tape, uint16_t flags) except -1:
         order = &state.pool.orders[slot]
         if not (order.leaves and tape.is_own[order.session_id]):
             continue
-        if is_expiry and order.time_in_force in (TIF_GTC, TIF_GTD, TIF_GTT):
+        if order.time_in_force in (TIF_GTC, TIF_GTD, TIF_GTT):
             continue
         if order.instrument_id == instrument_id:
             play_cut(state, tape, order, 0, is_expiry)

@@ -44,6 +44,8 @@ cdef class Strategy:
         ask: The best ask of others, or 0 if there is none.
         mid: The midpoint of `bid` and `ask`, as a float. If one side is empty, it is the price of
             the other side. If both are empty, it is the last trade price, or NaN without a trade.
+        is_trading: Whether the instrument trades continuously. It is false in a night, a gap, a
+            halt or an auction, and after the end, although `bid` and `ask` keep their values.
         position: The quantity that was bought minus the quantity that was sold.
         cash: The change of the account's cash in the currency, after fees, for all instruments.
             Fills are valued by the `Terms` of their instruments.
@@ -115,6 +117,11 @@ cdef class Strategy:
     def mid(self):
         require_state(self.seat.state)
         return mid_ticks(self)
+
+    @property
+    def is_trading(self):
+        require_state(self.seat.state)
+        return is_trading_now(self)
 
     @property
     def position(self):
@@ -357,6 +364,10 @@ cdef double mid_ticks(Strategy view) noexcept:
     if bid or ask:
         return (bid + ask) / 2.0 if bid and ask else <double>(bid + ask)
     return <double>last / view.tick_size if last else NAN
+
+
+cdef inline bint is_trading_now(Strategy view) noexcept:
+    return view.seat.state.instruments[view.instrument_id].phase == PHASE_CONTINUOUS
 
 
 cdef inline int64_t position_of(Strategy view) noexcept nogil:

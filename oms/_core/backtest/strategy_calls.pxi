@@ -9,7 +9,7 @@ cpdef enum StrategyCall:
     CALL_STEP, CALL_TIME, CALL_BID, CALL_ASK, CALL_MID, CALL_TICK, CALL_POSITION, CALL_CASH
     CALL_REJECTED, CALL_DEPTH, CALL_PRINTS, CALL_LEFT, CALL_AHEAD, CALL_ORDER, CALL_MARKET_ORDER
     CALL_CANCEL, CALL_CANCEL_ALL, CALL_KEEP, CALL_COUNT, CALL_INSTRUMENT, CALL_WORD
-    CALL_SELF_TRADES, CALL_LOT
+    CALL_SELF_TRADES, CALL_LOT, CALL_IS_TRADING
 
 cdef union Result:
     int64_t whole
@@ -49,6 +49,8 @@ cdef int64_t call_with_lock(
         return view.seat.clock.now_ns + view.seat.back_ns
     elif call == CALL_SELF_TRADES:
         return view.seat.self_trades
+    elif call == CALL_IS_TRADING:
+        return is_trading_now(view)
     elif call == CALL_REJECTED:
         return view.seat.rejected
     elif call == CALL_MID:

@@ -20,6 +20,7 @@ from oms.replay.packets import Integers
 from oms.replay.recording import Recording
 
 CURRENT_NS_MIN: Final = NS  # The last book before a silence can be traded for at least this long.
+AFTER_END_NS_MAX: Final = 60 * NS  # The very last book can be traded for at most this long.
 AUCTION_NS: Final = NS  # A book takes this long to build up.
 FIRST_QUOTE_NS_MAX: Final = 60 * NS  # An auction waits this long for the quote after a trade.
 
@@ -27,7 +28,7 @@ FIRST_QUOTE_NS_MAX: Final = 60 * NS  # An auction waits this long for the quote 
 class Signal(IntEnum):
     """The price of an added HALT message."""
 
-    GAP = 2  # The market is halted, and all of the user's orders are canceled.
+    GAP = 2  # The market is halted, and the user's day orders are canceled.
     NIGHT = 3  # The market is closed, and the user's day orders expire.
     END = 4  # The market is closed, and the user's orders stay.
     CALL = 5  # A closure ends, and an auction begins.
@@ -69,7 +70,7 @@ def blocks_with_closures(recorded: Recording, day_start_ns: int) -> Iterator[Mes
     last_ns = recorded.end_ns - recorded.midnight_ns
     if recorded.lasts_to_final_quote:
         added.append(_Added(len(messages), last_ns, Signal.LAST_QUOTE))
-    added.append(_Added(len(messages), last_ns + current_ns, Signal.END))
+    added.append(_Added(len(messages), last_ns + min(current_ns, AFTER_END_NS_MAX), Signal.END))
     parts: list[Messages] = []
     done = 0
     for place, time_ns, signal in added:

@@ -3,6 +3,7 @@
 Called by `run_of.py`. The fills and orders have the columns of `runner.Record`.
 """
 
+from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
@@ -14,12 +15,17 @@ from oms.lab.backtest.day_venue import DayInstrument
 from oms.lab.backtest.valuation import Contract
 from oms.lab.performance import CANCELED, is_self_trade
 from oms.lab.tape import Rows
+from oms.messages.enums import TimeInForce
+from oms.replay.columns import Mask
 from oms.replay.edges import edge_prices, is_beyond_edge
+from oms.replay.packets import Integers
 
 if TYPE_CHECKING:
     from oms.lab.backtest.recorded import RecordedDay
 
-CANCELS_WITHIN_NS: Final = 1_000_000  # The entries that cancel orders follow each other closely.
+SAME_MOMENT_NS: Final = (
+    1_000_000  # The entries of one change of the phase follow each other closely.
+)
 
 
 def fill_warnings(day: RecordedDay, fills: Rows, orders: Rows) -> list[str]:
@@ -37,6 +43,8 @@ def fill_warnings(day: RecordedDay, fills: Rows, orders: Rows) -> list[str]:
         if not len(others):
             continue
         _check_after_the_end(day, one, others)
+        texts += _in_moved_auctions(day, one, others)
+        texts += _after_gaps(day, one, others, orders)
         texts += _before_the_snapshot(day, one, others, orders)
         texts += _after_flagged_gaps(day, one, others)
         texts += _across_rolls(day, one, others, orders)
@@ -77,13 +85,11 @@ def _check_after_the_end(day: RecordedDay, instrument: DayInstrument, fills: Row
 
 
 def _canceled_at_gaps(day: RecordedDay, instrument: DayInstrument, orders: Rows) -> list[str]:
-    gaps_ns = np.array(day.internals.timelines[instrument.instrument_id].gaps_ns)
-    if not len(gaps_ns):
+    gaps_ns = day.internals.timelines[instrument.instrument_id].gaps_ns
+    if not gaps_ns:
         return []
     is_own = (orders["instrument_id"] == instrument.instrument_id) & (orders["state"] == CANCELED)
-    ended_ns = orders["ended_ns"][is_own & (orders["ended_ns"] >= gaps_ns[0])]
-    since_ns = ended_ns - gaps_ns[np.searchsorted(gaps_ns, ended_ns, "right") - 1]
-    ended_ns = ended_ns[since_ns < CANCELS_WITHIN_NS]
+    ended_ns = orders["ended_ns"][is_own & _is_at(gaps_ns, orders["ended_ns"])]
     if not len(ended_ns):
         return []
     text = (
@@ -92,6 +98,54 @@ def _canceled_at_gaps(day: RecordedDay, instrument: DayInstrument, orders: Rows)
         "such an order is unknown"
     )
     return [text]
+
+
+def _after_gaps(
+    day: RecordedDay, instrument: DayInstrument, fills: Rows, orders: Rows
+) -> list[str]:
+    """Find the orders that waited through a gap, and were filled when it ended."""
+    timeline = day.internals.timelines[instrument.instrument_id]
+    if not timeline.reopenings_ns:
+        return []
+    fills = fills[_is_at(timeline.reopenings_ns, fills["time_ns"])]
+    is_lasting = orders["tif"] != TimeInForce.DAY
+    is_older = ~_is_at(timeline.reopenings_ns, orders["time_ns"])
+    times_ns = fills["time_ns"][np.isin(fills["id"], orders["id"][is_lasting & is_older])]
+    if not len(times_ns):
+        return []
+    text = (
+        f"{_counted(len(times_ns), 'fill')} had the first price after a gap in the recording of "
+        f"{instrument.symbol}, first at {_time_text(day, int(times_ns[0]))}; the market may have "
+        "filled such an order during the gap, at its limit"
+    )
+    return [text]
+
+
+def _in_moved_auctions(day: RecordedDay, instrument: DayInstrument, fills: Rows) -> list[str]:
+    """Find the fills of an auction whose price was beyond the recorded best price."""
+    auctions_ns = day.internals.timelines[instrument.instrument_id].auctions_ns
+    if not auctions_ns:
+        return []
+    fills = fills[_is_at(auctions_ns, fills["time_ns"]) & (fills["is_passive"] == 0)]
+    best = day.internals.undisturbed.best(instrument.instrument_id)
+    best = best.take(np.searchsorted(best["time_ns"], fills["time_ns"], "right") - 1, mode="clip")
+    opposite = np.where(fills["side"] > 0, best["ask"], best["bid"])
+    times_ns = fills["time_ns"][fills["side"] * (fills["price"] - opposite) > 0]
+    if not len(times_ns):
+        return []
+    text = (
+        f"{_counted(len(times_ns), 'fill')} had the price of an auction in {instrument.symbol} that "
+        f"your orders moved, first at {_time_text(day, int(times_ns[0]))}; the real auction may "
+        "have had more quantity"
+    )
+    return [text]
+
+
+def _is_at(moments_ns: Sequence[int], times_ns: Integers) -> Mask:
+    """Whether each time belongs to one of these sorted moments."""
+    starts_ns = np.array(moments_ns)
+    since_ns = times_ns - starts_ns[np.searchsorted(starts_ns, times_ns, "right") - 1]
+    return np.asarray((since_ns >= 0) & (since_ns < SAME_MOMENT_NS))
 
 
 def _after_flagged_gaps(day: RecordedDay, instrument: DayInstrument, fills: Rows) -> list[str]:

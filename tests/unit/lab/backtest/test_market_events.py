@@ -129,6 +129,31 @@ def test_an_order_gets_the_first_price_of_an_instrument_that_begins_later(first)
     assert prices(day.backtest(lambda s: s["AA"].buy(1_050, 10))) == [100.1]
 
 
+@pytest.mark.parametrize(("qty", "price"), [(90, 90.1), (1_000, 99.5)])
+def test_an_order_that_moves_an_auction_has_a_warning(qty, price):
+    run = day_with_silence(DAY_S).backtest(lambda s: s.buy(995, qty, "GTC"))
+    assert prices(run) == [price]
+    assert has_warning(run, "that your orders moved") == (qty > 90)
+
+
+@pytest.mark.parametrize(("ask", "filled"), [(90.1, [90.1]), (100.1, [])])
+def test_a_gtc_order_outlasts_a_gap(ask, filled):
+    run = day_with_silence(HOUR_S, ask=ask).backtest(bid_late, tif="GTC")
+    assert (prices(run), run.orders["state"][0]) == (filled, "filled" if filled else "open")
+    assert has_warning(run, "first price after a gap") == bool(filled)
+
+
+def test_a_strategy_that_asks_whether_the_market_trades_has_no_rejection():
+    def quote(s):
+        order = None
+        while s.step(seconds=20):
+            if s.is_trading:
+                order = s.keep(order, "BUY", s.bid - 200, 1)
+
+    run = day_with_silence(DAY_S - 3).backtest(quote)
+    assert list(run.orders["state"]) == ["canceled", "open"]
+
+
 def test_a_market_that_never_closes_keeps_its_day_orders():
     rows = [(minute * 60, "bid", 100.0, 501 + minute) for minute in range(1, 1_500)]
     day = level_day([*BOOK, *rows, *moved(1_500 * 60, 99.0, 99.4)])

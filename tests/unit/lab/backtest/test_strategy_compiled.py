@@ -32,7 +32,7 @@ def looks_at_everything(s):
                 bids, bid_sizes, _, _ = one.depth(2)
                 seen.append(one.mid * one.tick + one.cash + bids[1] + bid_sizes.sum())
                 seen.append(one.time_ns % 1_000_000 + one.rejected + one.ahead(order) + 0.0)
-                seen.append(one.self_trades + one.lot)
+                seen.append(one.self_trades + one.lot + one.is_trading)
                 for row in one.trades():
                     seen.append(row["side"] * row["price"] * row["qty"] + 0.0)  # noqa: PERF401
                 seen.append(one.fills()["qty"].sum() + 0.0)
