@@ -30,6 +30,7 @@ CONTINUED: Final = 8  # a further part of the same recorded execution
 PHASE: Final = 16  # The step changes the phase.
 CANCELS: Final = 32  # The step cancels the strategy's day orders in the instrument.
 EXPIRES: Final = 64  # The strategy's day orders in the instrument expire.
+TIE_BREAK: Final = 128  # The step enters or cancels a lot that only decides an auction's price.
 
 # The forms of each instrument. The form for selling follows the one for buying.
 ORDER: Final = 0

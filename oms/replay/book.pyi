@@ -84,6 +84,7 @@ class TapeBook:
         tick: int,
         fine_below: int,
         has_hidden_sides: bool,
+        lot: int = 1,
     ) -> None: ...
     def load(self, messages: Messages) -> None: ...
 

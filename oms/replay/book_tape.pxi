@@ -22,6 +22,7 @@ cdef enum:
     PHASE = 16
     CANCELS = 32
     EXPIRES = 64
+    TIE_BREAK = 128
 
 cdef enum:  # The further prices of a HALT message (oms/lab/backtest/closures.py).
     GAP = 2
@@ -84,7 +85,7 @@ cdef class TapeBook(SharedBook):
 
     cdef StepWriter writer
     cdef int first_form
-    cdef int64_t midnight_ns, tick, fine_below
+    cdef int64_t midnight_ns, tick, fine_below, lot
     cdef bint has_hidden_sides, is_halted, is_calling
     cdef int closure  # The form that has closed the market for a pause of the data, or 0.
     cdef int phase  # The form of the last phase.
@@ -96,14 +97,14 @@ cdef class TapeBook(SharedBook):
 
     def __cinit__(
         self, StepWriter writer not None, *, int first_form, int64_t midnight_ns, int64_t tick,
-        int64_t fine_below, bint has_hidden_sides,
+        int64_t fine_below, bint has_hidden_sides, int64_t lot=1,
     ):
         if tick <= 0 or not 0 <= first_form <= <int>UINT16_MAX - <int>FORM_CLOSE:
             raise ValueError(f"a book cannot have the tick {tick} and the form {first_form}")
         self.writer, self.first_form, self.midnight_ns = writer, first_form, midnight_ns
         self.tick, self.fine_below, self.has_hidden_sides = tick, fine_below, has_hidden_sides
         self.rows, self.swept, self.skipped = Rows(sizeof(Message)), Index(), {}
-        self.phase = FORM_RESUME
+        self.phase, self.lot = FORM_RESUME, lot
 
     def load(self, messages):
         """Provide the next block of messages for `write_in_order`."""
@@ -301,9 +302,30 @@ cdef class TapeBook(SharedBook):
             self.is_calling = False
         phase = FORM_HALT if self.is_halted else FORM_CALL if self.is_calling else FORM_RESUME
         phase = self.closure or phase
-        if phase != self.phase or flags:
-            self.phase = phase
+        if phase == FORM_RESUME and self.phase == FORM_CALL:
+            self.end_auction()
+        elif phase != self.phase or flags:
             self.add_step(phase, &self.writer.phase_count).flags = PHASE | flags
+        self.phase = phase
+        return 0
+
+    cdef int end_auction(self) except -1:
+        """Add one lot to each best price for the uncross.
+
+        An order that takes exactly the best level would otherwise leave no surplus, and the engine
+        would choose the price that is nearest to the last one from before the auction.
+        """
+        cdef uint32_t number, before = self.writer.order_count
+        cdef Level* level
+        cdef int direction
+        for direction in (1, -1):
+            level = self.side(direction).best()
+            if level:
+                self.send_order(FORM_ORDER + (direction < 0), level.price, self.lot, TIE_BREAK, 0)
+        self.add_step(FORM_RESUME, &self.writer.phase_count).flags = PHASE
+        for number in range(before + 1, self.writer.order_count + 1):
+            self.send_cancel(number, 0, 0)
+            (<Step*>self.writer.steps.at(self.writer.steps.count - 1)).flags = TIE_BREAK
         return 0
 
     cdef Step* add_step(self, int form, uint32_t* sequence) except NULL:

@@ -52,4 +52,5 @@ def _book_of(listing: Listing, writer: StepWriter) -> TapeBook:
         tick=tick,
         fine_below=fine_below,
         has_hidden_sides=recorded.has_hidden_sides,
+        lot=recorded.lot,
     )

@@ -134,9 +134,9 @@ def _in_moved_auctions(day: RecordedDay, instrument: DayInstrument, fills: Rows)
     if not len(times_ns):
         return []
     text = (
-        f"{_counted(len(times_ns), 'fill')} had the price of an auction in {instrument.symbol} that "
-        f"your orders moved, first at {_time_text(day, int(times_ns[0]))}; the real auction may "
-        "have had more quantity"
+        f"{_counted(len(times_ns), 'fill')} had the price of an auction in {instrument.symbol} "
+        f"that your orders moved, first at {_time_text(day, int(times_ns[0]))}; the real auction "
+        "may have had more quantity"
     )
     return [text]
 

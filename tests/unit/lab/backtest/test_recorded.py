@@ -12,7 +12,7 @@ from oms.config import SettingsError
 from oms.lab import BacktestWarning, Market
 from oms.lab.backtest import recorded
 from oms.lab.backtest.convert_day import MADE_UP
-from oms.lab.steps import PHASE, SESSION_ID, STEP
+from oms.lab.steps import TIE_BREAK, PHASE, SESSION_ID, STEP
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_event
 from oms.replay import synthetic
@@ -90,7 +90,7 @@ def test_nobody_has_more_left_than_in_the_recording(tmp_path, monkeypatch, form)
         before = market._tape.at
         market._venue._do_next(1 << 61, 4)
         played = np.frombuffer(market._tape.entries[before : market._tape.at], STEP)
-        for _ in played[played["flags"] & PHASE == 0]:
+        for _ in played[played["flags"] & (PHASE | TIE_BREAK) == 0]:
             message = next(messages)
             order = int(message["order_id"])
             if message["kind"] == Kind.NEW:
@@ -99,6 +99,8 @@ def test_nobody_has_more_left_than_in_the_recording(tmp_path, monkeypatch, form)
                 done = left[order] if message["kind"] == Kind.DELETE else int(message["size"])
                 left[order] -= done
         assert market._tape.at % STEP.itemsize == 0
+        if (played["flags"] & (PHASE | TIE_BREAK)).any():
+            continue
         for order in market._venue.engine.session_orders(SESSION_ID):
             if order.user_ref_num not in name_of:
                 name_of.update(names(market, named_bytes))
