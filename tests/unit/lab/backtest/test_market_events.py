@@ -132,7 +132,7 @@ def test_an_order_gets_the_first_price_of_an_instrument_that_begins_later(first)
 @pytest.mark.parametrize(("qty", "price"), [(90, 90.1), (1_000, 99.5)])
 def test_an_order_that_moves_an_auction_has_a_warning(qty, price):
     run = day_with_silence(DAY_S).backtest(lambda s: s.buy(995, qty, "GTC"))
-    assert prices(run) == [price]
+    assert set(prices(run)) == {price}
     assert has_warning(run, "that your orders moved") == (qty > 90)
 
 

@@ -12,7 +12,7 @@ from oms.config import SettingsError
 from oms.lab import BacktestWarning, Market
 from oms.lab.backtest import recorded
 from oms.lab.backtest.convert_day import MADE_UP
-from oms.lab.steps import TIE_BREAK, PHASE, SESSION_ID, STEP
+from oms.lab.steps import PHASE, SESSION_ID, STEP, TIE_BREAK
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_event
 from oms.replay import synthetic
