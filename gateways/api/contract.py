@@ -259,6 +259,7 @@ class Position(msgspec.Struct, frozen=True, kw_only=True):
     unrealised: str
     open_buy_qty: str
     open_sell_qty: str
+    max_order_qty: str
 
 
 LimitName = Literal["OPEN_ORDERS", "EXPOSURE", "LONG", "SHORT"]
@@ -302,6 +303,7 @@ class Account(msgspec.Struct, frozen=True, kw_only=True):
     live_orders: int
     is_killed: bool
     seq: str
+    max_order_value: str
     limits: list[Limit] = []  # only those that are set
     day_limits: list[DayLimit] = []  # likewise
     trip: Trip | None = None

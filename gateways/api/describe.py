@@ -11,7 +11,7 @@ from msgspec import convert
 from msgspec.structs import replace
 
 from oms.admin.quantity_limits import is_unbound
-from oms.bounds import EVENT_BYTES
+from oms.bounds import EVENT_BYTES, ORDER_QTY_MAX
 from oms.gateways.api import contract as c
 from oms.gateways.api import fields, ticks
 from oms.gateways.api import stream_messages as m
@@ -292,11 +292,13 @@ def book(found: BookView, names: Names, event_seq: int) -> c.Book:
     return c.Book(symbol, [*map(level, found.bids)], [*map(level, found.asks)], str(event_seq))
 
 
-def position(one: PositionView, names: Names) -> c.Position:
+def position(one: PositionView, holder: AccountView, names: Names) -> c.Position:
     symbol, _, scale = names.label(one.instrument_id)
     shares = {name: write_decimal(getattr(one, name), scale) for name in _SHARES}
     amounts = {name: write_decimal(getattr(one, name), MONEY_DIGITS) for name in _AMOUNTS}
-    return c.Position(symbol=symbol, **shares, **amounts)
+    most = names.instruments[one.instrument_id].in_shares(holder.max_order_qty)
+    max_order_qty = write_decimal(min(most, ORDER_QTY_MAX), scale)
+    return c.Position(symbol=symbol, max_order_qty=max_order_qty, **shares, **amounts)
 
 
 def account(
@@ -308,7 +310,7 @@ def account(
         return write_decimal(units, MONEY_DIGITS)
 
     if positions is None:
-        positions = [position(one, names) for one in found.positions]
+        positions = [position(one, found, names) for one in found.positions]
     return c.Account(
         account=names.accounts.get(found.account_id, ""),
         balances=[
@@ -325,6 +327,7 @@ def account(
         live_orders=found.live_orders,
         is_killed=found.is_killed,
         seq=str(event_seq),
+        max_order_value=money(found.max_order_value),
         limits=_limits_used(found, names),
         day_limits=_day_limits_used(found.day_limits),
         trip=_trip(found.day_limits),

@@ -132,6 +132,7 @@ class WatchedAccount(WatchedState):
         self._holdings: object = None
         self._positions: dict[tuple[object, ...], Position] = {}  # The keys are their values.
         self._described_with = venue.names
+        self._max_order_qty = 0  # Each described position contains this limit.
         self._needs_valuation = False
         self._receives_fees = False
         self._fees_known_at_seq = -1  # The last administrative command before they were read.
@@ -183,10 +184,11 @@ class WatchedAccount(WatchedState):
     def _describe_positions(self, view: AccountView) -> list[Position]:
         """Most positions of a large account are the same as in its previous message."""
         names = self._venue.names
-        known = self._positions if names is self._described_with else {}
-        self._described_with = names
+        is_current = names is self._described_with and view.max_order_qty == self._max_order_qty
+        known = self._positions if is_current else {}
+        self._described_with, self._max_order_qty = names, view.max_order_qty
         self._positions = {
-            values: known.get(values) or describe.position(one, names)
+            values: known.get(values) or describe.position(one, view, names)
             for values, one in zip(map(astuple, view.positions), view.positions, strict=True)
         }
         return list(self._positions.values())

@@ -203,6 +203,7 @@ def a_close_leaves_a_new_ticket(console):
 
 def begin_close(console, quantity, label):
     console.expect("[data-live=position]", f"{quantity} OAK")
+    console.expect("#mine [data-key=OAK] td:nth-child(2)", str(quantity))  # The row can lag.
     console.press("#mine [data-key=OAK] button")
     console.expect("#send", label)
 
@@ -255,6 +256,10 @@ def a_close_that_fails_halfway_says_so(console):
     console.expect("#send", f"The position keeps its orders, because this one would be {refusal}.")
     console.expect("#phase", "Phasehalted, until an operator ends it")
     set_phase("CONTINUOUS")
+    for qty, value, limit in (("29", "9000", "29 OAK"), ("30", "2999", "2,999.00")):
+        console.administer("set-limits", account="A1", max_order_qty=qty, max_order_value=value)
+        console.page.wait(lambda end=f"one order is {limit}.": console.text("#send").endswith(end))
+    console.administer("set-limits", account="A1", max_order_qty="1000", max_order_value="900000")
     console.expect("#send", "Cancel 2 orders, then sell 30 OAK at market")
     close_during(console, "DELETE", lambda: console.order("BUY", 10, "100.04", account="B1"))
     console.expect_outcome("Not sent, because the position has changed to 20")
@@ -301,6 +306,9 @@ def the_keyboard_selects_every_order(console):
         story = console.text("#story ol")
         console.page.key(DOWN)
     assert "Triggered: 5 open at market" in story
+    console.page.run("all.parentNode.focus()")
+    console.page.key(UP)
+    console.page.wait(lambda: console.text("#story h2").startswith(f"Order {keys[1]}:"))
     console.page.run("location.hash = 'market'")
 
 

@@ -429,6 +429,7 @@ def test_the_headline_counts_new_shares_after_a_split(page, tmp_path):
         console.administer("set-phase", symbol="OAK", phase="HALTED")
         console.administer("split", symbol="OAK", ratio="2:1")
         console.expect("[data-live=which]", "Today (unadjusted)")
+        console.expect_outcome("OAK has had a corporate action")
         console.write_database(tmp_path)
         console.administer("set-phase", symbol="OAK", phase="CONTINUOUS")
         console.expect(figures, ["Today", "+0.02 (0.04 %)", "50.02", "50.00", "40"])

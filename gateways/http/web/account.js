@@ -50,6 +50,13 @@ function paintFigures() {
   show("fees", !state.hasOrders ? "" : fills.length < HISTORY_MAX ? fees : "See the reports");
 }
 
+/** The quantity limit can differ between instruments, so it is shown for the selected one. */
+function describeOrderLimits({max_order_value: maxValue}) {
+  const maxQty = position().max_order_qty;
+  const quantity = maxQty ? `, and a quantity of ${grouped(maxQty)} in ${state.symbol}` : "";
+  return `One order may have a value of ${money(maxValue)}${quantity}.`;
+}
+
 function paintAccount() {
   followProfit();
   paintFigures();
@@ -58,6 +65,7 @@ function paintAccount() {
   const recall = (symbol) => ({...position(symbol), symbol});
   fillTable($("positions"), detailedPositionColumns, activePositions(), (row) => row.symbol, {recall, subject});
   fillTable($("limits"), limitColumns, limits, (limit) => limit.name + limit.symbol, {subject});
+  show("orderLimits", holdings ? describeOrderLimits(holdings) : "");
   $("limits").hidden = !limits.length;
   $("noLimits").hidden = !holdings || limits.length > 0;
   $("stopped").hidden = !holdings?.is_killed;

@@ -92,8 +92,8 @@ function curlCommand(order) {
 for (const name of ["click", "focusin"]) {
   $("all").addEventListener(name, ({target}) => (chosenId = target.closest("tbody tr")?.dataset.key ?? chosenId));
 }
-$("all").addEventListener("keydown", (event) => {
-  const row = event.target.closest("tbody tr");
+$("all").parentNode.addEventListener("keydown", (event) => {
+  const row = event.target.closest("tbody tr") ?? $("all").querySelector(".is-chosen");
   const way = {ArrowUp: "previousElementSibling", ArrowDown: "nextElementSibling"}[event.key];
   if (!row || !way) return;
   event.preventDefault();

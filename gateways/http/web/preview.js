@@ -59,7 +59,7 @@ export function preview(order, replaced, cancels) {
   if (staleSince() || !state.hasBook || !state.holdings) return ["unknown: no current data"];
   if (state.cluster && !state.cluster.leader) return ["unknown: the venue has no leader"];
   const reason = invalidTerms(order, replaced) ?? restriction(order) ?? invalidStop(order, replaced) ??
-    (cancels ? shortfallOfClose(order) : shortfall(order, replaced));
+    (cancels ? obstacleToClose(order) : shortfall(order, replaced));
   if (reason) return [`rejected: ${reason}`];
   if (!isUsual(order)) return ["unknown: the venue may reject this combination"];
   const wait = waiting(order);
@@ -143,8 +143,20 @@ function shortfall(order, replaced) {
 }
 
 /** The cancels release all shares, and an amount of cash that is not known here. */
-const shortfallOfClose = (order) =>
-  isBuy(order) && units(orderValue(order)) > units(balance().cash) ? "insufficient cash" : null;
+function obstacleToClose(order) {
+  const maxQty = position().max_order_qty, maxValue = state.holdings.max_order_value;
+  if (units(order.order_qty) > units(maxQty)) return `the limit for one order is ${grouped(maxQty)} ${order.symbol}`;
+  const exceedsValue = (at) => at && units(product(at, order.order_qty)) > units(maxValue);
+  if (checkedPrices(order).some(exceedsValue)) return `the limit for one order is ${money(maxValue)}`;
+  return isBuy(order) && units(orderValue(order)) > units(balance().cash) ? "insufficient cash" : null;
+}
+
+/** The engine values an order at each of these prices, or higher. */
+function checkedPrices(order) {
+  const reference = instrument().last_price ?? instrument().reference_price;
+  if (!["MARKET", "LIMIT"].includes(order.ord_type)) return [];
+  return isBuy(order) ? [order.price ?? reference] : [order.price, reference, state.bids[0]?.[0]];
+}
 
 /** Open purchases can cover a short sale's collateral, so nothing is predicted if there are any. */
 function lacksCollateral(order) {
