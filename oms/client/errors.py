@@ -131,7 +131,10 @@ def no_answer(user_ref_num: int, timeout: float | None) -> OrderStatusUnknown:
 
 
 class TooManyUnacknowledged(ClientError):
-    """65,536 requests are unacknowledged, so nothing was sent. Read events or call `settle`."""
+    """65,536 requests are unacknowledged, so nothing was sent. Read events or call `settle`.
+
+    The limit does not apply to `settle`, or to a cancel of all of an order's open quantity.
+    """
 
 
 class EventsOverrun(ClientError):

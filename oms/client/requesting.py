@@ -291,12 +291,14 @@ class Requesting(ABC, Generic[_Order, _Link]):
     def cancel_all(self) -> list[_Order]:
         """Send a cancel request for every order in `open_orders()`, without waiting.
 
+        The number of orders has no limit. Call `settle` before you close the client, because
+        closing can discard requests that the venue has not read yet.
+
         Returns:
             The orders for which a cancel request was sent.
 
         Raises:
-            ClientError: The client is closed, cannot reconnect, or has too many unacknowledged
-                requests.
+            ClientError: The client is closed or cannot reconnect.
         """
         self._be_ready()
         wanted = self.session.cancel_all()

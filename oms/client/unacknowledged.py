@@ -79,6 +79,11 @@ class Unacknowledged:
             target._cancel_numbers.append(request.number)
         return request
 
+    def is_last_cancel(self, order: Order, packet: bytes) -> bool:
+        """Whether the order's newest cancel without an outcome has this packet."""
+        numbers = order._cancel_numbers
+        return bool(numbers) and self._requests[numbers[-1]].packet == packet
+
     def answered(self, order: Order, events: list[AnyEvent]) -> None:
         """The request that entered `order` was answered."""
         number = order._request_number

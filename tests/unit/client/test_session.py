@@ -333,6 +333,27 @@ def test_at_the_bound_of_unacknowledged_requests_the_next_is_refused(
     rig.enter()
 
 
+@pytest.mark.parametrize("is_interrupted", [False, True])
+def test_cancels_and_queries_pass_the_bound(rig, monkeypatch, is_interrupted):
+    orders = [rig.enter() for _ in range(5)]
+    rig.exchange()
+    monkeypatch.setattr(session_module, "CLIENT_UNACKNOWLEDGED_MAX", 2)
+    rig.session.cancel(orders[0], 1)
+    orders.append(rig.enter())
+    with pytest.raises(TooManyUnacknowledged):
+        rig.session.cancel(orders[1], 1)
+    for _ in range(3):
+        assert rig.session.cancel_all() == orders
+    assert len(rig.session.unacknowledged) == 2 + len(orders)
+    rig.session.query()
+    if is_interrupted:
+        rig.lose()
+        rig.connect()
+    rig.exchange()
+    assert [order.state for order in orders] == [OrderState.CANCELED] * len(orders)
+    assert not rig.session.unacknowledged
+
+
 def test_a_message_that_cannot_be_read_is_asked_for_again(rig: Rig) -> None:
     """Counting it as read would lose it for good."""
     good = soupbin.sequenced(ouch.encode(m.SystemEvent(1, ord("S"))))
