@@ -17,7 +17,7 @@ from oms.client import orders as o
 from oms.client.accounts import Account
 from oms.client.addresses import Address
 from oms.client.async_order import AsyncLink, AsyncOrder
-from oms.client.errors import ClientError, LoginRejected, SessionClosed, no_login
+from oms.client.errors import ClientError, ConnectionLost, LoginRejected, SessionClosed, no_login
 from oms.client.orders import AnyEvent
 from oms.client.outside import DIAL_S, Trust, give_up_early, read_trust, require_protection
 from oms.client.recording import ConnectionRecorder, RecordedConnection
@@ -234,8 +234,21 @@ class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
 
         Orders that have no response yet become UNKNOWN. Open orders stay in the book, unless the
         session uses cancel-on-disconnect. The method waits for up to five seconds until the
-        connection is closed.
+        connection is closed. If more than 1,000 cancels have no response yet, the method first
+        waits for them.
+
+        Raises:
+            ConnectionLost: Those cancels got no response in time. The client is closed anyway.
         """
+        try:
+            if wait_s := self.session.unacknowledged.seconds_before_close():
+                await asyncio.wait_for(self.settle(), wait_s)
+        except TimeoutError:
+            raise ConnectionLost(f"no response to the cancels within {wait_s:.0f} s") from None
+        finally:
+            await self._log_out()
+
+    async def _log_out(self) -> None:
         self.session.close()
         self._flush()
         if self._wire is not None:

@@ -291,8 +291,7 @@ class Requesting(ABC, Generic[_Order, _Link]):
     def cancel_all(self) -> list[_Order]:
         """Send a cancel request for every order in `open_orders()`, without waiting.
 
-        The number of orders has no limit. Call `settle` before you close the client, because
-        closing can discard requests that the venue has not read yet.
+        The number of orders has no limit. Call `settle` to wait for the outcomes.
 
         Returns:
             The orders for which a cancel request was sent.

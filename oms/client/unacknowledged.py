@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Final
 
+from oms.bounds import CLIENT_CANCELS_AT_CLOSE_MAX
 from oms.client import orders as o
 from oms.client.book import OrderTable
 from oms.client.orders import AnyEvent, Order, OrderState
@@ -19,6 +20,8 @@ PASSED_OVER: Final = (
     "the venue ignored the replace because the version that it replaces was not open"
 )
 NUMBER_USED: Final = "another client of the same user has already used this order's UserRefNum"
+_CLOSE_WAIT_S: Final = 15
+_CANCELS_PER_S_MIN: Final = 1_000
 
 
 @dataclass(slots=True, eq=False)
@@ -78,6 +81,16 @@ class Unacknowledged:
         if target is not None:
             target._cancel_numbers.append(request.number)
         return request
+
+    def seconds_before_close(self) -> float:
+        """How long a client may wait for its cancels before it closes, or 0 for no wait.
+
+        A gateway reads a long burst in parts, and loses the rest when the connection is reset.
+        """
+        cancels = sum(request.target is not None for request in self._requests.values())
+        if cancels <= CLIENT_CANCELS_AT_CLOSE_MAX:
+            return 0
+        return _CLOSE_WAIT_S + cancels / _CANCELS_PER_S_MIN
 
     def is_last_cancel(self, order: Order, packet: bytes) -> bool:
         """Whether the order's newest cancel without an outcome has this packet."""

@@ -326,7 +326,8 @@ def test_the_page_and_the_terminal(market, capsys):
         names = {"folder": str(market.folder.path)}
         exec(compile(code, page.name, "exec"), names)
         printed = capsys.readouterr().out
-        assert printed == "(700000, 10, 0, 0) [(700000, 10, 1)] [] 1\n"
+        best = "(price_units('70.00'), 10, price_units('0.00'), 0)"
+        assert printed == f"{best} [(700000, 10, 1)] [] 1\n"
         assert f"{code}```\n\n```text\n{printed}```" in page.read_text("utf-8")
 
         async def look():

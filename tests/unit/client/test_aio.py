@@ -8,7 +8,7 @@ from collections.abc import Coroutine
 import pytest
 
 from oms.client import orders as o
-from oms.client import requesting
+from oms.client import requesting, unacknowledged
 from oms.client.aio import AsyncClient, AsyncOrder
 from oms.client.errors import (
     ClientError,
@@ -216,4 +216,27 @@ def test_a_gateway_that_says_nothing_is_left_for_the_next_address() -> None:
             assert isinstance(await order.outcome(timeout=30), o.Accepted)
 
     with FakeServer() as server, socket.create_server(("127.0.0.1", 0)) as frozen:
+        run(story())
+
+
+@pytest.mark.parametrize("is_answered", [True, False])
+def test_closing_waits_for_a_burst_of_cancels(monkeypatch, is_answered):
+    async def story():
+        client = await connect(server)
+        orders = [client.enter("ALDER", "BUY", 100, "25.10") for _ in range(1_001)]
+        await client.settle()
+        if is_answered:
+            client.cancel_all()
+            await client.close()
+            assert {order.state for order in orders} == {OrderState.CANCELED}
+            return
+        monkeypatch.setattr(unacknowledged, "_CLOSE_WAIT_S", 0)
+        server.is_deaf.set()
+        client.cancel_all()
+        with pytest.raises(ConnectionLost, match="no response to the cancels"):
+            await client.close()
+        with pytest.raises(SessionClosed):
+            client.cancel_all()
+
+    with FakeServer() as server:
         run(story())

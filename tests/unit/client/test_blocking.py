@@ -125,3 +125,11 @@ def test_a_gateway_that_says_nothing_is_left_for_the_next_address() -> None:
         with Client.connect(addresses, "user", "SECRET", silent_s=0.2, timeout_s=8) as client:
             order = client.enter("ALDER", "BUY", 100, "25.10")
             assert isinstance(order.outcome(timeout=30), o.Accepted)
+
+
+def test_closing_waits_for_a_burst_of_cancels():
+    with FakeServer() as server, connect(server) as client:
+        orders = [client.enter("ALDER", "BUY", 100, "25.10") for _ in range(1_001)]
+        client.settle()
+        client.cancel_all()
+    assert {order.state for order in orders} == {OrderState.CANCELED}
