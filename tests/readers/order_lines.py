@@ -231,9 +231,10 @@ def _by_numbers(view):
 @_with_live_order
 def cut(dice, view, _who, _target):
     """Only the in-process market writes this command."""
+    left = max(view.leaves_qty - dice.instrument.lot_size, 0)
     yield (
         f"raw CutOrder session_id={view.session_id} user_ref_num={view.user_ref_num}"
-        f" order_id={view.order_id} left={max(view.leaves_qty - dice.instrument.lot_size, 0)}"
+        f" order_id={view.order_id} left={left} is_expiry={int(not left)}"
     )
 
 

@@ -77,7 +77,7 @@ FINDINGS = {
     """,
     "a partial cancel by the venue lowers the total quantity": """
         alice sell 30 AAPL @ 10.00 #1
-        raw CutOrder session_id=2 user_ref_num=1 order_id=1 left=20
+        raw CutOrder session_id=2 user_ref_num=1 order_id=1 left=20 is_expiry=0
         alice repeats #1 as #2
     """,
     "the client recognizes the replacement of a stop order with a new protection price": """
