@@ -94,7 +94,9 @@ def test_a_client_of_the_next_day_finds_an_overnight_stop_order(venue, config, p
         assert (found.state, found.terms.stop_price) == (OrderState.LIVE, terms.stop_price)
         assert 0 < found.terms.lives_s <= HOURS
         replaced = client.replace(found, 30, None, terms=found.terms).outcome(timeout=60)
-        assert replaced.order.terms == found.terms
+        kept = replaced.order.terms
+        assert kept == Terms(stop_price=terms.stop_price, lives_s=kept.lives_s)
+        assert found.terms.lives_s - 60 <= kept.lives_s <= found.terms.lives_s  # The expiry stays.
         assert [one.leaves_qty for one in client.cancel_all()] == [30]
         client.settle()
         assert client.open_orders() == []

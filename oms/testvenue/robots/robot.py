@@ -265,7 +265,7 @@ class Robot(ABC):
             case o.Unresolved(order=order):
                 self._close(order.urn)
             case o.CancelRejected(order=order):
-                self._write(_K.CANCEL_REJECTED, order, 0)
+                self._write(_K.CANCEL_REJECTED, event.replacement or order, 0)
                 if event.replacement is not None:  # The robot has given up the original's price.
                     self.cancel(order)
             case o.DayBegan():  # The client has logged in again by itself.

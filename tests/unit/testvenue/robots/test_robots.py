@@ -203,6 +203,17 @@ def test_a_replace_of_an_order_that_has_just_ended_is_not_in_flight():
     assert robot.in_flight == 0
 
 
+def test_a_rejected_replace_is_recorded_with_its_own_number_as_in_the_log():
+    robot, instrument, _ = maker_with_unrecorded_cancels()
+    robot.quote(instrument, Side.BUY)
+    record_events(robot)
+    (quote,) = robot.client.open_orders()
+    replacement = robot.replace(quote, 100, quote.price + 1)  # The price is off the tick.
+    record_events(robot)
+    assert Fact(EventKind.CANCEL_REJECTED, replacement.urn, 0, 0, 0, 0) in list(robot.seen)
+    assert robot.in_flight == 0
+
+
 def test_a_maker_enters_new_quotes_for_those_that_have_just_ended():
     robot, instrument, _ = maker_with_unrecorded_cancels()
     for _ in range(DEPTH):
