@@ -185,7 +185,8 @@ class ConsoleTrader:
         self._page.press("#send")
 
     def is_placed(self):
-        page, verdicts = self._page, ("The request had no effect", "confirmed after a missing response")
+        page = self._page
+        verdicts = ("The request had no effect", "confirmed after a missing response")
         page.wait(lambda: any(one in page.text("#said") for one in verdicts), WAIT_S)
         is_placed = verdicts[1] in page.text("#said")
         if is_placed:  # The responses are stalled, so the page must also replace its stream.
