@@ -33,9 +33,9 @@ def check_order_life(venue, venue_bot):
 
     def check(name, *command, user, symbol):
         counterparty = venue.counterparty
-        counterparty.bid(symbol, [(10, "99.00")])
-        [offer] = counterparty.offer(symbol, [(11, "101.00")])
-        offer.fill(1)
+        counterparty.bid(symbol, [("10", "99.00")])
+        [offer] = counterparty.offer(symbol, [("11", "101.00")])
+        offer.fill("1")
         bot = venue_bot(*command, user=user)
         bot.wait_for("waiting for a partial fill")
         counterparty.order("first", user=user).fill("40%")

@@ -163,8 +163,9 @@ class ClientReader:
             earlier = before[order.order_id]
             terms = order.terms, earlier.terms
             if earlier._has_lost_display and not self._truth.live[order.order_id].display_qty:
-                # The venue never received this display quantity (README.md here, Known gaps).
-                terms = order.terms, replace(earlier.terms, display_qty=0)
+                # The venue keeps no display quantity above the total (README.md here, Known gaps).
+                whole = order.terms.display_qty and order.order_qty
+                terms = order.terms, replace(earlier.terms, display_qty=whole)
             if order.is_from_earlier_day:
                 view = self._truth.live[order.order_id]
                 terms = [_listed(one, view) for one in terms]

@@ -28,7 +28,7 @@ CUT = """
 """
 SUBMIT = """
     perform.onsubmit(new Event("submit"));
-    document.querySelector("#confirm").close("yes");
+    setTimeout(() => document.querySelector("#confirm").close("yes")); // It opens after an await.
 """
 TOO_LARGE = "Rejected. The quantity exceeds the account's limit: quantity 1,000,001"
 TYPED_PASSWORD = "Tulip-4711"
