@@ -20,7 +20,7 @@ TEXTS = (
 # concern the conversion. It would ignore any other.
 KNOWN_SETTINGS = {
     "callback", "default", "envvar", "exists", "file_okay", "help", "is_eager", "max", "metavar",
-    "min", "param_decls", "show_default", "show_envvar",
+    "min", "param_decls", "readable", "show_default", "show_envvar",
 }  # fmt: skip
 
 
