@@ -8,6 +8,7 @@ from oms.client.amendments import Changes
 from oms.client.blocking import Client
 from oms.client.links import OrderRequest
 from oms.client.prices import PriceUnits
+from oms.client.quantities import QuantityUnits
 from oms.client.retrying import Retrying
 from oms.client.terms import CROSS_OF_TIME, NO_TERMS, Terms
 from oms.lab.wire import Latency, Wire
@@ -82,14 +83,14 @@ class ClientReader:
             self._link(command)
         elif isinstance(command, c.CancelOrder):
             if order := self._orders.get(command.user_ref_num):
-                self._client.cancel(order, command.order_qty)
+                self._client.cancel(order, QuantityUnits(command.order_qty))
         elif order := self._orders.get(command.orig_user_ref_num):
             changes = {} if keeps_terms else _changes(order, _terms(command))
             self._orders[command.user_ref_num] = self._replace(order, command, changes)
 
     def _replace(self, order, command, changes):
         """A line states all attributes, so those that it omits are removed by name."""
-        qty, price = command.order_qty, _price(command)
+        qty, price = QuantityUnits(command.order_qty), _price(command)
         if changes and price is not None:
             return self._client.amend(order, qty=qty, price=price, **changes)
         if changes:
@@ -242,7 +243,8 @@ def _role(order):
 def _request(command):
     is_timed = command.time_in_force == TimeInForce.GTT
     return OrderRequest(
-        world.SYMBOLS[command.instrument_id - 1], Side(command.side), command.order_qty,
+        world.SYMBOLS[command.instrument_id - 1], Side(command.side),
+        QuantityUnits(command.order_qty),
         _price(command), terms=_terms(command, PEGS.get(command.ord_type, "")),
         tif="DAY" if is_timed else TimeInForce(command.time_in_force).name,
     )  # fmt: skip
@@ -256,7 +258,8 @@ def _terms(command, peg=""):
     is_hidden = command.display == ord("N")
     percent = percent_of(command.trail)
     terms = Terms(
-        min_qty=command.min_qty, display_qty=command.display_qty, is_hidden=is_hidden,
+        min_qty=QuantityUnits(command.min_qty), display_qty=QuantityUnits(command.display_qty),
+        is_hidden=is_hidden,
         is_post_only=bool(command.post_only), lives_s=command.expire_ns // NS_PER_S,
         stop_price=PriceUnits(command.stop_price), trail_percent=percent,
         trail=PriceUnits(0 if percent else command.trail),
