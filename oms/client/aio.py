@@ -240,8 +240,9 @@ class AsyncClient(Requesting[AsyncOrder, AsyncLink]):
         Raises:
             ConnectionLost: Those cancels got no response in time. The client is closed anyway.
         """
+        wait_s = self.session.unacknowledged.seconds_before_close()
         try:
-            if wait_s := self.session.unacknowledged.seconds_before_close():
+            if wait_s:
                 await asyncio.wait_for(self.settle(), wait_s)
         except TimeoutError:
             raise ConnectionLost(f"no response to the cancels within {wait_s:.0f} s") from None
