@@ -93,7 +93,7 @@ for (const name of ["click", "focusin"]) {
   $("all").addEventListener(name, ({target}) => (chosenId = target.closest("tbody tr")?.dataset.key ?? chosenId));
 }
 $("all").parentNode.addEventListener("keydown", (event) => {
-  const row = event.target.closest("tbody tr") ?? $("all").querySelector(".is-chosen");
+  const row = event.target.closest("tbody tr") ?? [...$("all").tBodies[0].rows].find((one) => one.dataset.key === chosenId);
   const way = {ArrowUp: "previousElementSibling", ArrowDown: "nextElementSibling"}[event.key];
   if (!row || !way) return;
   event.preventDefault();
