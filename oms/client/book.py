@@ -252,7 +252,7 @@ class OrderTable:
         if not (order.terms.stop_price or order.terms.is_trailing):  # It was triggered meanwhile.
             order._has_stop_limit = None
         shows_all = order.terms.display_qty in (0, order.order_qty)
-        if shows_all and int(display_qty) > order.order_qty:  # It applies if the order grows again.
+        if shows_all and int(display_qty) > order.order_qty:  # A larger order needs the value.
             order.terms = replace(order.terms, display_qty=display_qty)
         order.original, order._fallbacks = original, ()
         order.cum_qty, order.cum_value = original.cum_qty, original.cum_value

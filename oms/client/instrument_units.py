@@ -81,7 +81,7 @@ class InstrumentUnits(NamedTuple):
 
     def price_as_text(self, symbol: str, name: str, price: Price) -> str:
         """Return the decimal price for an interface that parses it. Raises: ValueError."""
-        if type(price) in (str, Decimal):  # That interface may allow more decimals.
+        if type(price) in (str, Decimal):  # The interface may allow more decimals.
             return str(price)
         return self.price_text(self.read_price(symbol, name, price))
 

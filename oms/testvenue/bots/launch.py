@@ -68,7 +68,7 @@ class Launched(NamedTuple):
     key_id: str
     front: Front | None = None
     gateways: Sequence[Address] = ()  # The HTTP gateways, to which the front leads.
-    cleanup: contextlib.ExitStack | None = None  # It removes the launcher's files after the exit.
+    cleanup: contextlib.ExitStack | None = None  # The stack removes the launcher's files.
     connected: threading.Event | None = None  # The bot's first connection sets it.
 
     @property
