@@ -31,6 +31,8 @@ RECORDINGS: Final = {
 BENCHMARKS: Final = {
     "production": [Command("bench_production.py", has_target=True, limit_s=900)],
     "quickfixj": [Command("peers/quickfixj.py", has_target=True, limit_s=1_200)],
+    "aeron": [Command("peers/aeron.py", has_target=True, limit_s=900)],
+    "exchange-core": [Command("peers/exchange_core.py")],
     "gateways": [Command("bench_gateways.py", has_target=True)],
     "latency": [
         Command("bench_full.py --rounds 6 --seconds 4"),

@@ -12,7 +12,6 @@ import argparse
 import contextlib
 import gc
 import os
-import shutil
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
@@ -31,6 +30,7 @@ from perf.flows.catalog import FLOWS
 from perf.flows.member_rounds import BY_FIX, MemberVenue
 from perf.flows.sessions import FixClient
 from perf.flows.timed_rounds import Plans, TimedRound, lasting, warmed_up
+from perf.peers import java_build
 from perf.peers.acceptor import process
 from perf.started_venue import started_venue
 
@@ -48,8 +48,7 @@ class Server(NamedTuple):
 
 def main() -> int:
     options = parse_options()
-    if missing := [name for name in process.PROGRAMS if not shutil.which(name)]:
-        print(f"skipped: requires {', '.join(missing)} on the PATH", file=sys.stderr)
+    if not java_build.has_tools():
         return 0
     gc.disable()  # The plans have many objects, which a collection would visit again and again.
     with TemporaryDirectory() as folder:

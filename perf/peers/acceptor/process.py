@@ -14,24 +14,15 @@ from typing import Final
 from oms.chaos.fix_session import BEGIN_STRING, VENUE
 from oms.datadir.ports import free_ports
 from perf.builds_in_turn import OWN, NoFigure
+from perf.peers import java_build
 
-PROGRAMS: Final = ("mvn", "javac", "java")
 _POM: Final = OWN / "tests/fix_peers/quickfixj/pom.xml"
 
 
 def build(folder: Path) -> str:
     """Compile the acceptor into the directory, and return the version of QuickFIX/J."""
-    fetch = ["mvn", "-q", "-B", "-f", str(_POM), "validate", "dependency:copy-dependencies"]
-    source = str(Path(__file__).with_name("Acceptor.java"))
-    for command in (
-        [*fetch, f"-DoutputDirectory={folder}"],
-        ["javac", "-cp", f"{folder}/*", "-d", str(folder), source],
-    ):
-        done = subprocess.run(command, capture_output=True, text=True, check=False)
-        if done.returncode:
-            raise NoFigure(f"{command[0]} failed:\n{done.stdout}{done.stderr}")
-    [core] = folder.glob("quickfixj-core-*.jar")
-    return core.stem.rpartition("-")[2]
+    sources = Path(__file__).parent
+    return java_build.build(folder, pom=_POM, sources=sources, library="quickfixj-core")
 
 
 @contextlib.contextmanager
@@ -46,7 +37,7 @@ def running(built: Path, members: Sequence[str], *, is_synced: bool) -> Iterator
     with TemporaryDirectory() as folder:
         settings, errors = Path(folder, "acceptor.cfg"), Path(folder, "errors")
         settings.write_text(_settings(folder, port, members, is_synced=is_synced))
-        command = ["java", "-cp", f"{built}/*:{built}", "Acceptor", str(settings), threads]
+        command = java_build.java(built, "Acceptor", str(settings), threads)
         pipe = subprocess.PIPE
         with (
             errors.open("w") as stderr,

@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 from perf import builds_in_turn
+from perf.peers import aeron
 
 # Says 10, 20, ... in this build and half of it in the other one, which is told by its folder.
 PROGRAM = """
@@ -52,3 +53,17 @@ def test_a_build_that_was_never_set_up_says_what_to_do(tmp_path: Path, other: Pa
     (other / ".venv" / "bin" / "python").unlink()
     with pytest.raises(builds_in_turn.NoFigure, match="run scripts/setup there"):
         builds_in_turn._measure(tmp_path / "program.py", [], other)
+
+
+def test_only_this_checkout_has_targets_against_aeron():
+    ratios = aeron.ratios_for(["quorate", "beside", "synced_sleeping", "unsynced"])
+    targets = {
+        (ratio.case, ratio.base, ratio.figure): ratio.most
+        for ratio in ratios.values()
+        if ratio.most < float("inf")
+    }
+    assert targets == {
+        ("quorate_at_1000", "synced_sleeping_at_1000", "p50_us"): 1.0,
+        ("quorate_at_10000", "synced_sleeping_at_10000", "p50_us"): 1.5,
+        ("quorate_at_10000", "synced_sleeping_at_10000", "venue_us"): 1.2,
+    }
