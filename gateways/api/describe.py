@@ -46,7 +46,7 @@ from oms.messages.order import (
 from oms.messages.reasons import NameReject, RejectReason
 from oms.messages.refusals import refusal_at, trip_text
 from oms.messages.sent_quantity import sent_quantity
-from oms.messages.terms import Unit, named_terms
+from oms.messages.terms import NO_TERMS, Unit, named_terms
 from oms.messages.trips import is_canceled_by_limit
 from oms.messages.views import AccountView, BookView, InstrumentView, LevelView, PositionView
 from oms.messages.words import MONEY_DIGITS
@@ -56,6 +56,7 @@ _AVERAGE_DIGITS: Final = 6
 _AMOUNTS: Final = ("cost", "realised", "unrealised")
 _SHARES: Final = ("qty", "open_buy_qty", "open_sell_qty")  # of a position
 _K = EventKind
+_TRADES: Final = frozenset((EXECUTED, BUSTED))
 # The contract's types list the same words. A refused order may have a code without a word.
 _SIDES = cast("dict[int, fields.Side]", words.SIDES)
 _STATUSES = cast("dict[int, fields.OrdStatus]", words.STATUSES)
@@ -80,29 +81,53 @@ def order(state: OrderState, names: Names, label: Label | None = None) -> c.Orde
     """An order; `label`: its units, if they are stored with it."""
     label = label or names.label_at(state.instrument_id, _lived_ns(state))
     symbol, price_scale, quantity_scale = label
-    has_value = state.traded and state.value  # The value of an old order's fills can be unknown.
-    found = c.Order(
-        order_id=str(state.order_id), client_order_id=state.client_order_id or None,
-        account=names.accounts.get(state.account_id, ""), symbol=symbol,
-        side=_SIDES.get(state.side, "BUY"), ord_type=_ORD_TYPES.get(state.ord_type, "LIMIT"),
-        time_in_force=_TIMES.get(state.time_in_force, "DAY"),
-        price=_unless_0(state.limit and ticks.present_price(state, names), price_scale),
-        order_qty=write_decimal(state.order_qty, quantity_scale),
-        cum_qty=write_decimal(state.traded, quantity_scale),
-        leaves_qty=write_decimal(state.leaves, quantity_scale),
-        avg_price=average(state.value, state.traded, price_scale) if has_value else None,
-        fee=write_decimal(state.fee, MONEY_DIGITS), ord_status=_STATUSES[state.status],
-        reason=state.reason or None, created_at=write_time(state.created_ns),
-        updated_at=write_time(state.updated_ns), seq=str(state.event_seq),
-        is_hidden=state.is_hidden, is_dormant=state.is_dormant, note=state.note or None,
-        cum_value=_value(state, label),
-        triggered_at=write_time(state.elected_ns) if state.elected_ns else None,
-        released_at=write_time(state.released_ns) if state.released_ns else None,
-        ended_at=write_time(ended_ns) if (ended_ns := state.ended_ns) else None,
-        link_id=str(state.link_id) if state.link_id else None,
-        link_role=cast("fields.LinkRole", state.link.role) if state.link_bits else None,
+    kind = _order_of_kind(
+        state.side, state.ord_type, state.time_in_force, state.status, state.reason,
+        state.is_hidden, state.is_dormant,
     )  # fmt: skip
-    return replace(found, **_terms(state, label)) if any(state.terms) else found
+    price = state.limit and ticks.present_price(state, names)
+    traded, value, ended_ns = state.traded, state.value, state.ended_ns
+    is_value_known = value or not traded  # The value of an old order's fills can be unknown.
+    # Python passes more than 14 keyword arguments in a dictionary, which is several times slower.
+    found = replace(
+        kind, order_id=str(state.order_id), client_order_id=state.client_order_id or None,
+        account=names.accounts.get(state.account_id, ""), symbol=symbol,
+        price=write_decimal(price, price_scale) if price else None,
+        order_qty=write_decimal(state.order_qty, quantity_scale),
+        cum_qty=write_decimal(traded, quantity_scale),
+        leaves_qty=write_decimal(state.leaves, quantity_scale),
+        fee=write_decimal(state.fee, MONEY_DIGITS), created_at=write_time(state.created_ns),
+        updated_at=write_time(state.updated_ns), seq=str(state.event_seq),
+        cum_value=write_decimal(value, price_scale + quantity_scale) if is_value_known else None,
+        ended_at=write_time(ended_ns) if ended_ns else None,
+    )  # fmt: skip
+    if traded and value:
+        found = replace(found, avg_price=average(value, traded, price_scale))
+    if state.note or state.elected_ns or state.released_ns or state.link_id or state.link_bits:
+        found = replace(
+            found, note=state.note or None,
+            triggered_at=write_time(state.elected_ns) if state.elected_ns else None,
+            released_at=write_time(state.released_ns) if state.released_ns else None,
+            link_id=str(state.link_id) if state.link_id else None,
+            link_role=cast("fields.LinkRole", state.link.role) if state.link_bits else None,
+        )  # fmt: skip
+    has_terms = state.terms is not NO_TERMS and any(state.terms)
+    return replace(found, **_terms(state, label)) if has_terms else found
+
+
+@lru_cache(maxsize=AMOUNTS_KEPT)
+def _order_of_kind(
+    side: int, ord_type: int, time_in_force: int, status: int, reason: str,
+    is_hidden: bool, is_dormant: bool,  # noqa: FBT001 - A cache is slower with keywords.
+) -> c.Order:  # fmt: skip
+    """An order with only the fields that many orders share."""
+    return c.Order(
+        side=_SIDES.get(side, "BUY"), ord_type=_ORD_TYPES.get(ord_type, "LIMIT"),
+        time_in_force=_TIMES.get(time_in_force, "DAY"), ord_status=_STATUSES[status],
+        reason=reason or None, is_hidden=is_hidden, is_dormant=is_dormant,
+        order_id="", client_order_id=None, account="", symbol="", price=None, order_qty="",
+        cum_qty="", leaves_qty="", avg_price=None, fee="", created_at="", updated_at="", seq="",
+    )  # fmt: skip
 
 
 def _lived_ns(state: OrderState) -> int:
@@ -110,12 +135,6 @@ def _lived_ns(state: OrderState) -> int:
     if state.first_seq:
         return state.created_ns
     return state.updated_ns - 1 if state.event_seq else FOREVER
-
-
-def _value(state: OrderState, label: Label) -> str | None:
-    if state.traded and not state.value:
-        return None
-    return write_decimal(state.value, label.price_scale + label.quantity_scale)
 
 
 def _terms(state: OrderState, label: Label) -> Mapping[str, str | bool]:
@@ -195,32 +214,34 @@ def order_event(
     happened: Happened, channel: str, names: Names, data: bytes, offset: int
 ) -> c.OrderEvent:
     """An order's event, whose record is at `offset` in `data`."""
-    event, state = happened.event, happened.order
-    is_trade = event.kind in {EXECUTED, BUSTED}
-    _, price_scale, quantity_scale = names.label_at(event.instrument_id, event.timestamp_ns)
-    if is_trade:
-        number = exec_id(event.match_id, event.side)
-    else:
-        number = str(report_number(event.event_seq, event.timestamp_ns, names.directory))
+    event, state, _, _ = happened
+    kind, time_ns = event.kind, event.timestamp_ns
     described = _order_as_sent(state, names, data, offset)
+    seq, time, word = str(event.topic_seq), write_time(time_ns), words.ORDER_EVENTS[kind]
+    if kind in _TRADES:
+        _, price_scale, quantity_scale = names.label_at(event.instrument_id, time_ns)
+        return c.OrderEvent(
+            channel=channel, seq=seq, time=time, event=word,
+            exec_id=exec_id(event.match_id, event.side), order=described,
+            last_qty=write_decimal(event.qty, quantity_scale),
+            last_price=write_decimal(event.price, price_scale),
+            last_fee=write_decimal(event.fee, MONEY_DIGITS),
+            liquidity=words.LIQUIDITIES[event.reason] if kind == EXECUTED else None,
+        )  # fmt: skip
     return c.OrderEvent(
-        channel=channel, seq=str(event.topic_seq), time=write_time(event.timestamp_ns),
-        event=words.ORDER_EVENTS[event.kind], exec_id=number, order=described,
-        last_qty=write_decimal(event.qty, quantity_scale) if is_trade else None,
-        last_price=write_decimal(event.price, price_scale) if is_trade else None,
-        reason=words.REFUSALS[event.reason] if event.kind in REFUSALS else None,
-        cause=_cause(event),
-        last_fee=write_decimal(event.fee, MONEY_DIGITS) if is_trade else None,
-        liquidity=words.LIQUIDITIES[event.reason] if event.kind == EXECUTED else None,
-        orig_client_order_id=previous_name(data, offset) if event.kind == REPLACED else None,
-        cancel_id=cancel_name(data, offset) if event.kind == CANCELED else None,
+        channel=channel, seq=seq, time=time, event=word,
+        exec_id=str(report_number(event.event_seq, time_ns, names.directory)), order=described,
+        reason=words.REFUSALS[event.reason] if kind in REFUSALS else None,
+        cause=_cause(event) if kind in _CAUSES else None,
+        orig_client_order_id=previous_name(data, offset) if kind == REPLACED else None,
+        cancel_id=cancel_name(data, offset) if kind == CANCELED else None,
     )  # fmt: skip
 
 
-def _cause(event: Event) -> str | None:
+def _cause(event: Event) -> str:
     if event.kind == CANCELED and is_canceled_by_limit(event):
         return RejectReason(event.reject_reason).name
-    return _CAUSES[event.kind][event.reason] if event.kind in _CAUSES else None
+    return _CAUSES[event.kind][event.reason]
 
 
 def public_trade(data: bytes, offset: int, names: Names) -> c.Trade:

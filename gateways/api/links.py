@@ -5,7 +5,6 @@ it is sent. A refusal names the order that caused it. A user learns nothing abou
 account for which it has no permission.
 """
 
-from collections.abc import Awaitable
 from functools import partial
 
 from msgspec.structs import replace
@@ -14,6 +13,7 @@ from oms.gateways.api import access, describe, translate
 from oms.gateways.api import contract as c
 from oms.gateways.api.access import has_right
 from oms.gateways.api.dropped_orders import not_found, require_dropped
+from oms.gateways.api.entries import after_change
 from oms.gateways.api.link_members import LinkRequest
 from oms.gateways.api.names import Asker
 from oms.gateways.api.order_states import OrderStates
@@ -30,12 +30,12 @@ from oms.messages.reasons import CancelReason
 async def enter(venue: Venue, asker: Asker, request: LinkRequest) -> tuple[c.Link, bool]:
     """Enter a link. Returns it, and whether the request is a repeat. Raises: Refusal."""
     orders = request.orders(venue.names, partial(venue.account_id, asker, reads=False))
-    states = await venue.orders_of(asker, orders[0].account_id)
-    first_name = request.members[0].name
-    if _entered_the_day_before(venue, asker, states, request, orders):
+    account_id, first_name = orders[0].account_id, request.members[0].name
+    earlier = await venue.entries.prepare(asker, account_id)
+    if earlier and _entered_the_day_before(venue, asker, earlier, request, orders):
         await venue.is_known(asker, first_name)  # Afterwards, all earlier events are known here.
-        if link_id := _entered_the_day_before(venue, asker, states, request, orders):
-            return await _after_change(_describe(venue, states, link_id)), True
+        if link_id := _entered_the_day_before(venue, asker, earlier, request, orders):
+            return await _describe_changed(venue, earlier, link_id), True
     problem = await _check_steps(venue, request, orders)
     if problem is not None and not await venue.is_known(asker, first_name):
         raise problem
@@ -43,7 +43,8 @@ async def enter(venue: Venue, asker: Asker, request: LinkRequest) -> tuple[c.Lin
     outcome = await venue.requests.submit_link(asker, command, request.within_ms)
     if outcome.reason:
         raise await _refused(venue, asker, request, outcome)
-    return await _after_change(_describe(venue, states, outcome.order_id)), outcome.is_repeat
+    states = await venue.entries.states_after(asker, account_id, outcome.order_id)
+    return await _describe_changed(venue, states, outcome.order_id), outcome.is_repeat
 
 
 async def find(venue: Venue, asker: Asker, link_id: int) -> c.Link:
@@ -99,22 +100,16 @@ async def cancel(
 async def _describe_canceled(
     venue: Venue, asker: Asker, states: OrderStates, link_id: int
 ) -> c.Link:
-    link = await _after_change(_describe(venue, states, link_id))
+    link = await _describe_changed(venue, states, link_id)
     if _may_see(venue, asker, states, link_id):
         return link
     entry = None if link.entry is None else access.receipt(link.entry)
     return replace(link, entry=entry, legs=[access.receipt(leg) for leg in link.legs])
 
 
-async def _after_change(description: Awaitable[c.Link]) -> c.Link:
-    """A failed query must not tell the client that its request had no effect. Raises: Refusal."""
-    try:
-        return await description
-    except Refusal as refusal:
-        if refusal.code == "NOT_FOUND":
-            raise
-        text = f"the link's state could not be read ({refusal.detail}); repeat the request"
-        raise Refusal("OUTCOME_UNKNOWN", text) from None
+async def _describe_changed(venue: Venue, states: OrderStates, link_id: int) -> c.Link:
+    with after_change("link"):
+        return await _describe(venue, states, link_id)
 
 
 def _may_see(venue: Venue, asker: Asker, states: OrderStates, link_id: int) -> bool:

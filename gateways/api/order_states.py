@@ -105,31 +105,37 @@ class OrderStates(Orders):
 
     def apply(self, data: bytes, offset: int) -> Happened:
         """Take the next event of the account; the records that lead it stand before it."""
+        event, order, _, is_renamed = happened = self.apply_to_order(data, offset)
+        kind = data[offset]
+        is_incomplete = not order.first_seq or order.order_id in self.incomplete
+        if is_incomplete and kind not in REFUSALS and order.order_id in self.by_id:
+            missed = self.incomplete.setdefault(order.order_id, MissedEntry())
+            missed.add(event.event_seq, data, offset)
+        if kind == EXECUTED:
+            self._add_fill(event, order)
+        elif kind == BUSTED:
+            self._mark_busted(event)
+        elif kind in REFUSALS:
+            self._add_rejection(event, order, data, offset)
+        if is_renamed and kind == REPLACED:
+            self._forget_stem(order.order_id, previous_name(data, offset) or "")
+            self._note_request(replace(order, user_ref_num=event.orig_user_ref_num))
+        elif is_renamed:
+            self._note_request(order)
+        return happened
+
+    def apply_to_order(self, data: bytes, offset: int) -> Happened:
+        """Like `apply`, without the lists of fills, rejections and requests."""
         if self._logged_stops and data[offset] not in REFUSALS:
             self._restore_stop(unpack_event(data, offset))
         of_open = follow_open(data, offset, self.table.open, self.by_ref.orders, self._apply_event)
         if not of_open and data[offset] == REPLACED:
             self._follow_new_id(unpack_event(data, offset))
-        event, order, has_ended, is_renamed = happened = of_open or super().apply(data, offset)
-        is_incomplete = not order.first_seq or order.order_id in self.incomplete
-        if is_incomplete and event.kind not in REFUSALS and order.order_id in self.by_id:
-            missed = self.incomplete.setdefault(order.order_id, MissedEntry())
-            missed.add(event.event_seq, data, offset)
-        if event.kind == EXECUTED:
-            self._add_fill(event, order)
-        elif event.kind == BUSTED:
-            self._mark_busted(event)
-        elif event.kind in REFUSALS:
-            self._add_rejection(event, order, data, offset)
+        _, order, has_ended, _ = happened = of_open or super().apply(data, offset)
         if has_ended:
             self._note_closed(order)
-        elif (not of_open or order.terms is not NO_TERMS) and event.kind not in REFUSALS:
+        elif (not of_open or order.terms is not NO_TERMS) and data[offset] not in REFUSALS:
             self._store(order)
-        if is_renamed and event.kind == REPLACED:
-            self._forget_stem(order.order_id, previous_name(data, offset) or "")
-            self._note_request(replace(order, user_ref_num=event.orig_user_ref_num))
-        elif is_renamed:
-            self._note_request(order)
         return happened
 
     def _add_rejection(self, event: Event, order: OrderState, data: bytes, offset: int) -> None:

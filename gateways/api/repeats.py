@@ -44,7 +44,11 @@ class Repeats:
     @property
     def is_day_young(self) -> bool:
         """Whether requests of the day before may still be repeated."""
-        return self._day_began_ns >= self._oldest_ns
+        return self.is_repeatable(self._day_began_ns)
+
+    def is_repeatable(self, time_ns: int) -> bool:
+        """Whether a request of that time is still recognized on a later day."""
+        return time_ns >= self._oldest_ns
 
     def knows_ids_since(self, time_ns: int) -> bool:
         """Whether the log or this class still finds every ID that was accepted since that time."""

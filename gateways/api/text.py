@@ -47,7 +47,7 @@ def _read_second(text: str) -> int | None:
 def write_time(time_ns: int) -> str:
     """RFC 3339 in UTC, with nanoseconds."""
     second, rest = divmod(time_ns, NS)
-    return f"{_write_second(second)}.{rest:09}Z"
+    return f"{_write_second(second)}.{str(rest).zfill(_NS_DIGITS)}Z"
 
 
 @lru_cache(maxsize=64)

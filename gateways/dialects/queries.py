@@ -114,9 +114,9 @@ async def own_states(request: DialectRequest) -> OrderStates:
 
 async def content_for(request: DialectRequest, order: c.Order) -> AccountContent:
     """The kept events of an order's account, for describing only that order. Raises: Refusal."""
-    channel = await request.call.venue.channel_of(request.call.asker, order)
-    assert isinstance(channel.content, AccountContent)
-    return channel.content
+    venue = request.call.venue
+    account_id = venue.names.account_id(order.account)
+    return await venue.entries.content_with(request.call.asker, account_id, int(order.order_id))
 
 
 async def is_entry_stopped(request: DialectRequest, account: AccountView) -> bool:

@@ -5,6 +5,7 @@ from decimal import Decimal
 from oms.gateways.api import access
 from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
+from oms.gateways.api.entries import after_change
 from oms.gateways.api.prevented_matches import maker_of
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.binance.amounts import write_amount, write_units
@@ -26,8 +27,10 @@ async def response_fields(request: DialectRequest, order: c.Order) -> JsonObject
             "preventedMatchId": match.seq,
             "price": write_units(match.price, price_scale),
         }
-        maker_id = maker_of(match, content.states)
-        maker = content.states.by_id.get(maker_id) if maker_id else None
+        with after_change("order"):  # The maker can be one of the account's past orders.
+            states = await request.call.venue.orders_of(request.call.asker, state.account_id)
+        maker_id = maker_of(match, states)
+        maker = states.by_id.get(maker_id) if maker_id else None
         shows_maker = queries.may_read(request) or (
             maker is not None
             and access.may_see(request.call.venue.names, request.call.asker, maker)

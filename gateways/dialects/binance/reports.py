@@ -12,7 +12,7 @@ from oms.gateways.api import contract as c
 from oms.gateways.api import describe
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.steps import in_steps
-from oms.gateways.dialects import linked
+from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.binance import names, notes, preventions, self_trade
 from oms.gateways.dialects.binance.amounts import ZERO, write_amount
 from oms.gateways.dialects.binance.market import WORDS, assets
@@ -287,7 +287,7 @@ async def _fills_json(request: DialectRequest, order: c.Order) -> list[JsonObjec
     if not Decimal(order.cum_qty):
         return []
     venue, asset = request.call.venue, commission_asset(request, order.symbol)
-    states = await venue.orders_of(request.call.asker, venue.names.account_id(order.account))
+    states = (await queries.content_for(request, order)).states
     fills = (
         describe.execution(fill, states.account_id, venue.names)
         for fill in states.fills_of(states.by_id[int(order.order_id)])

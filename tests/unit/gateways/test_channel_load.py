@@ -1,4 +1,4 @@
-"""No timeout or rejection makes a gateway load an account's events a second time."""
+"""A gateway loads an account's events only once, and a new order does not wait for them."""
 
 import asyncio
 import json
@@ -6,11 +6,13 @@ import json
 import msgspec
 import pytest
 
-from oms.gateways.api import channel_load
+from oms.gateways.api import channel_load, entries
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.questions import Questions
+from oms.gateways.api.repeats import REPEATED_WITHIN_S
 from oms.gateways.api.requests import Requests
 from oms.messages.enums import Side
+from tests.unit.gateways import test_alpaca, test_binance
 from tests.unit.gateways.served_api import order, play
 from tests.unit.gateways.traded_market import TradedMarket
 
@@ -67,12 +69,115 @@ def test_a_load_continues_without_its_request(nodes, monkeypatch, failure):
                 nodes.interruptions = [time_out] * 3
             else:
                 patch.setattr(Requests, "learn_orders", time_out)
-            assert (await api.call("POST", "/v1/orders", order("a"))).status == 503
+            assert (await api.call("GET", LIST)).status == 503
         resumed.set()
         await nodes.is_done.wait()
         assert len((await api.call("GET", LIST)).body["orders"]) == ORDER_COUNT
         assert (await api.call("POST", "/v1/orders", order("a"))).status == 201
         assert nodes.pieces == PIECES
+
+    play(scenario)
+
+
+@pytest.mark.parametrize("is_second_day", [False, True])
+def test_new_orders_are_answered_during_a_load(nodes, is_second_day):
+    async def scenario(api):
+        market, resumed = await busy_market(api), asyncio.Event()
+        if is_second_day:
+            market.new_day()
+            market.pass_time(REPEATED_WITHIN_S + 1)
+            await api.restart()
+            await api.log_in()
+        market.enter("OAK", (Side.SELL, 3, "100"), (Side.SELL, 4, "101"))
+        nodes.interruptions = [resumed.wait]
+        filled = await api.call("POST", "/v1/orders", order("a", price="101"))
+        found = filled.status, filled.body["cum_qty"], filled.body["cum_value"]
+        assert found == (201, "7", "704")
+        bracket = order("b", take_profit="102")
+        entry = await api.call("POST", "/v1/orders", bracket)
+        assert (entry.status, entry.body["link_role"]) == (201, "ENTRY")
+        assert not nodes.is_done.is_set()
+        resumed.set()
+        await nodes.is_done.wait()  # The load needs no further request.
+        for answer in (filled, entry):
+            path = f"/v1/orders/{answer.body['order_id']}"
+            assert (await api.call("GET", path)).body == answer.body
+
+    play(scenario)
+
+
+def test_a_new_order_does_not_wait_for_the_list_of_many_old_orders(monkeypatch):
+    async def scenario(api):
+        await busy_market(api)
+        await api.restart(is_past_kept=False)
+        await api.log_in()
+        monkeypatch.setattr(entries, "SHORT_LOAD_ORDERS_MAX", ORDER_COUNT - 1)
+        monkeypatch.setattr(Requests, "learn_orders", time_out)
+        assert (await api.call("POST", "/v1/orders", order("a"))).status == 201
+
+    play(scenario)
+
+
+def test_an_order_does_not_overtake_a_subscription(nodes):
+    async def scenario(api):
+        await busy_market(api)
+        is_loading, resumed = asyncio.Event(), asyncio.Event()
+
+        async def pause():
+            is_loading.set()
+            await resumed.wait()
+
+        nodes.interruptions = [pause]
+        async with api.stream() as stream:
+            await stream.send(json.dumps({"op": "subscribe", "channel": "orders", "account": "A1"}))
+            await is_loading.wait()
+            entry = asyncio.ensure_future(api.call("POST", "/v1/orders", order("a")))
+            await asyncio.wait([entry], timeout=0.1)
+            resumed.set()
+            assert (await entry).status == 201
+            assert json.loads(await stream.recv())["seq"] == str(ORDER_COUNT)
+            assert json.loads(await stream.recv())["order"]["client_order_id"] == "a"
+
+    play(scenario)
+
+
+def test_the_dialects_answer_new_orders_during_a_load(nodes):
+    async def scenario(api):
+        market = TradedMarket(api)
+        market.enter("OAK", *[(Side.SELL, 1, "105")] * ORDER_COUNT, (Side.BUY, 5, "99"))
+        api.venue.run()
+        test_binance.give_key(api)
+        nodes.interruptions = [asyncio.Event().wait]
+        terms = {"side": "SELL", "type": "LIMIT", "timeInForce": "GTC", "price": "99"}
+        sale = await test_binance.ask(
+            api, "POST", "/api/v3/order", symbol="OAK", quantity="2", **terms
+        )
+        assert [(float(one["price"]), float(one["qty"])) for one in sale.body["fills"]] == [(99, 2)]
+        purchase = test_alpaca.ORDER | {"qty": "1", "limit_price": "98", "client_order_id": "a"}
+        for more in ({}, {"order_class": "oto", "take_profit": {"limit_price": "104"}}):
+            purchase["client_order_id"] += "a"
+            assert (await test_alpaca.ask(api, "POST", "/orders", **purchase | more)).status == 200
+        assert not nodes.is_done.is_set()
+
+    play(scenario)
+
+
+@pytest.mark.parametrize("is_next_day", [False, True])
+def test_a_repeat_at_a_restarted_gateway_places_no_second_order(monkeypatch, is_next_day):
+    async def scenario(api):
+        market = await busy_market(api)
+        first = await api.call("POST", "/v1/orders", order("a"))
+        if is_next_day:
+            market.new_day()
+        await api.restart()
+        await api.log_in()
+        with monkeypatch.context() as patch:
+            patch.setattr(Requests, "learn_orders", time_out)
+            unanswered = await api.call("POST", "/v1/orders", order("a"))
+        assert unanswered.body["code"] == ("UNAVAILABLE" if is_next_day else "OUTCOME_UNKNOWN")
+        repeat = await api.call("POST", "/v1/orders", order("a"))
+        assert (repeat.status, repeat.body["order_id"]) == (200, first.body["order_id"])
+        assert len((await api.call("GET", LIST)).body["orders"]) == ORDER_COUNT + 1
 
     play(scenario)
 
