@@ -6,14 +6,14 @@ files.
 """
 
 import contextlib
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import Final
 
 import numpy as np
 lazy import pyarrow as pa
 
 from oms.datafiles.unpacking import OpenedFile, load
-from oms.replay.columns import CellTypes, Column, Columns, Mask, Texts, encoded
+from oms.replay.columns import CellTypes, Column, Columns, Mask, PackedTexts, Texts, encoded
 from oms.replay.header import Header
 from oms.replay.index_levels import IndexLevels, refuse_column_levels
 from oms.replay.lobster import NS
@@ -34,8 +34,13 @@ _PER_SECOND: Final = {"s": 1, "ms": 1_000, "us": 1_000_000, "ns": NS}
 _Batches = Callable[[list[str], int], Iterator["pa.RecordBatch"]]
 
 
-def parse_csv(text: str, header: Header, dtypes: Mapping[int, str], lines: int) -> Columns | None:
-    """Parse the columns at these places. None: pyarrow is missing, or a line is unusual."""
+def parse_csv(
+    text: str, header: Header, dtypes: Mapping[int, str], lines: int, unique: Collection[int]
+) -> Columns | None:
+    """Parse the columns at these places. None: pyarrow is missing, or a line is unusual.
+
+    The columns at the places in `unique` have ASCII texts that rarely repeat.
+    """
     try:
         from pyarrow import csv  # noqa: PLC0415 - optional
     except ImportError:
@@ -48,6 +53,7 @@ def parse_csv(text: str, header: Header, dtypes: Mapping[int, str], lines: int) 
         str(place): words if dtype.startswith("U") else pa.from_numpy_dtype(np.dtype(dtype))
         for place, dtype in dtypes.items()
     }
+    types |= {str(place): pa.large_binary() for place in unique}
     # pyarrow gets a copy, so that its I/O thread never has to release an object of Python.
     content = pa.BufferOutputStream()
     content.write(text.encode())
@@ -61,11 +67,21 @@ def parse_csv(text: str, header: Header, dtypes: Mapping[int, str], lines: int) 
         )
     except pa.ArrowInvalid:
         return None
-    may_have_empty_row = all(one.null_count for one in table.columns if one.type != words)
+    numbers = (table[str(place)] for place, dtype in dtypes.items() if not dtype.startswith("U"))
+    may_have_empty_row = all(one.null_count for one in numbers)
     if len(table) != lines or may_have_empty_row:
         return None
     (batch,) = table.combine_chunks().to_batches()
-    return {header.names[place]: _column(batch[str(place)]) for place in dtypes}
+    return {
+        header.names[place]: (_packed if place in unique else _column)(batch[str(place)])
+        for place in dtypes
+    }
+
+
+def _packed(array: pa.Array) -> Texts:
+    _, bounds, data = array.buffers()
+    bounds = np.frombuffer(bounds, np.int64, len(array) + 1, 8 * array.offset)
+    return Texts(PackedTexts(data.to_pybytes(), bounds), np.arange(len(array)))
 
 
 def parquet_table(file: OpenedFile, name: str, *, has_index: bool = True) -> Table:

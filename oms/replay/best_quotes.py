@@ -33,9 +33,9 @@ class TradeSides:
         The replay holds back the side that locks a quote, so the last unlocked quote applies.
         """
         unlocked = np.flatnonzero((quotes["bid"] != quotes["ask"]) | (quotes["bid"] == 0))
-        known = np.concatenate([self._last_unlocked, quotes[unlocked]])
+        known = np.concatenate([self._last_unlocked, quotes.take(unlocked)])
         self._last_unlocked = known[-1:].copy()
-        before = known[np.searchsorted(unlocked, rows, "right")]
+        before = known.take(np.searchsorted(unlocked, rows, "right"))
         bids, asks = before["bid"], before["ask"]
         below_midpoint = (bids + asks) / 2 - prices
         is_clear = (bids < asks) & (np.abs(below_midpoint) > _MIDPOINT_TOLERANCE * prices)

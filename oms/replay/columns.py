@@ -8,7 +8,8 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import Enum, auto
-from typing import Final
+from itertools import accumulate
+from typing import Final, overload
 
 import numpy as np
 import numpy.typing as npt
@@ -34,15 +35,53 @@ class CellType(Enum):
 CellTypes = Mapping[str, CellType]
 
 
+class PackedTexts(Sequence[str]):
+    """ASCII texts between adjacent `bounds` of one buffer, which saves an object for each text."""
+
+    def __init__(self, data: bytes, bounds: npt.NDArray[np.int64]) -> None:
+        self.data = data
+        self.bounds = bounds
+
+    def __len__(self) -> int:
+        return len(self.bounds) - 1
+
+    @overload
+    def __getitem__(self, index: int) -> str: ...
+    @overload
+    def __getitem__(self, index: slice[int | None]) -> list[str]: ...
+    def __getitem__(self, index: int | slice[int | None]) -> str | list[str]:
+        place = range(len(self))[index]
+        if isinstance(place, range):
+            return [self[one] for one in place]
+        return self.data[self.bounds[place] : self.bounds[place + 1]].decode()
+
+
+def packed(texts: Sequence[str]) -> PackedTexts:
+    """Pack the texts. Outer whitespace may be lost, and characters beyond ASCII become `?`."""
+    if isinstance(texts, PackedTexts):
+        return texts
+    if not (joined := "".join(texts)).isascii():
+        texts = [text.strip() for text in texts]
+        joined = "".join(texts)
+    bounds = np.fromiter(accumulate(map(len, texts), initial=0), np.int64, len(texts) + 1)
+    return PackedTexts(joined.encode("ascii", "replace"), bounds)
+
+
 @dataclass(frozen=True, slots=True)
 class Texts:
     """A dictionary-encoded column, so that each distinct text is interpreted only once."""
 
-    distinct: Sequence[str]  # Some of them may not occur in any row.
+    distinct: Sequence[str]  # Some may not occur in any row, and `PackedTexts` may repeat some.
     codes: npt.NDArray[np.intp]
 
     def __getitem__(self, rows: Mask | npt.NDArray[np.int64]) -> Texts:
         return Texts(self.distinct, self.codes[rows])
+
+    @property
+    def length_max(self) -> int:
+        if isinstance(self.distinct, PackedTexts):
+            return int(np.diff(self.distinct.bounds).max())
+        return max(map(len, self.distinct))
 
 
 Columns = dict[str, Column | Texts]

@@ -145,19 +145,21 @@ class _Lines:
         has_unusual_quotes = '"' in text and (' "' in text or text.count('"') % 2 == 1)
         if len(sample) < len(names) or has_unusual_quotes or "\0" in text:
             return None
-        dtypes = {}
+        dtypes, moments = {}, []
         for column, kind in types.items():
             place = names.index(column)
             is_integer = kind is CellType.TIME and sample[place].isdigit()
             dtypes[place] = "i8" if is_integer else _DTYPES.get(kind, _TEXT)
+            if kind is CellType.TIME and "-" in sample[place] and text.isascii():
+                moments.append(place)
         columns = None
         if prefers_arrow and not is_near_limit(_ARROW_ADDRESS_BYTES):
-            columns = arrow_source.parse_csv(text, self.header, dtypes, self.count)
+            columns = arrow_source.parse_csv(text, self.header, dtypes, self.count, moments)
         columns = columns or _parse_with_numpy(text, self.header, dtypes)
         if columns is None and _TEXT not in dtypes.values():  # pandas may append .0 to integers.
             columns = _parse_with_numpy(_POINT_ZERO.sub(r"\1", text), self.header, dtypes)
         for cells in (columns or {}).values():
-            if isinstance(cells, Texts) and max(map(len, cells.distinct)) > _CELL_CHARACTERS_MAX:
+            if isinstance(cells, Texts) and cells.length_max > _CELL_CHARACTERS_MAX:
                 return None
         return columns
 
@@ -211,7 +213,7 @@ def _parse_with_numpy(text: str, header: Header, dtypes: Mapping[int, str]) -> C
         cells = rows[str(place)]
         if dtype == _TEXT:
             texts = columns[header.names[place]] = texts_of(cells)
-            if max(map(len, texts.distinct)) == _TEXT_WIDTH:
+            if texts.length_max == _TEXT_WIDTH:
                 return None
         else:
             columns[header.names[place]] = cells.copy()

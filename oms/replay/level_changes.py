@@ -43,7 +43,7 @@ def changes_of(
 def in_order(parts: list[Changes]) -> Changes:
     """Merge changes by time. With equal times, those of an earlier part come first."""
     changes = np.concatenate(parts)
-    return changes[np.argsort(changes["time_ns"], kind="stable")]
+    return changes.take(np.argsort(changes["time_ns"], kind="stable"))
 
 
 class Differences:
@@ -68,7 +68,7 @@ class Differences:
         self._prices, self._sizes = prices[-1:], sizes[-1:]
         rows = np.flatnonzero(((prices != old_prices) | (sizes != old_sizes)).any(axis=1))
         prices, sizes, old_prices, old_sizes = (
-            one[rows] for one in (prices, sizes, old_prices, old_sizes)
+            one.take(rows, axis=0) for one in (prices, sizes, old_prices, old_sizes)
         )
         is_same, is_shown = np.zeros(prices.shape, bool), np.zeros(prices.shape, bool)
         for level in range(prices.shape[1]):

@@ -97,7 +97,7 @@ def read_quotes(
 
     delays_ns = delays_of(quotes["time_ns"])
     quotes["time_ns"] += delays_ns
-    quotes = quotes[np.append(np.diff(quotes["time_ns"]) > 0, True)]
+    quotes = quotes.compress(np.append(np.diff(quotes["time_ns"]) > 0, True))
     times_ns, prices = quotes["time_ns"], np.maximum(quotes["bid"], quotes["ask"])
     if not prices.any():
         raise refusal(table.name, "no quote has a price and a size", "use data with a book")
@@ -207,7 +207,7 @@ def _changes(quotes: Quotes, trades: Changes, next_quotes: Integers, name: str) 
                 is_restated=follows_trade[start : start + BLOCK],
             )
         changes = in_order(parts)
-        changes["time_ns"] = block["time_ns"][changes["time_ns"]]
+        changes["time_ns"] = block["time_ns"].take(changes["time_ns"])
         blocks.add(changes)
     levels = blocks.joined()
     places = np.searchsorted(levels["time_ns"], trades["time_ns"])

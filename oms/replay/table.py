@@ -4,12 +4,9 @@ Called by the reader of each format. Pure. A table is read in blocks, so that it
 memory at once. An invalid cell is refused with its place and its value.
 """
 
-import operator
 import re
-import warnings
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from datetime import datetime
 from decimal import Decimal
 from typing import Final, Protocol
 
@@ -18,11 +15,12 @@ import numpy.typing as npt
 
 from oms.config import SettingsError
 from oms.messages.decimals import in_own_context
-from oms.replay.columns import CellTypes, Column, Mask, Texts, encoded, texts_of
+from oms.replay.columns import CellTypes, Column, Mask, Texts, encoded, packed, texts_of
 from oms.replay.lobster import DAY_S, EPOCH_S, NS
 from oms.replay.packets import Integers
 from oms.replay.refusal import printed, refusal
 from oms.replay.zones import UNDEFINED, utc_offsets
+lazy from oms.replay.moments import Form, read_moments
 
 __all__ = [
     "MISSING",
@@ -48,9 +46,6 @@ _TIME: Final = (
 )
 _PLAUSIBLE: Final = "a plausible time, which lies between 9 September 2001 and the end of 2099"
 _DECIMAL: Final = re.compile(r"\+?\d{1,19}(\.\d{1,9})?", re.ASCII)
-_MOMENT: Final = re.compile(
-    r"(\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d)(?:[.,](\d{1,9}))? ?(Z|UTC|[+-]\d\d:?\d\d)?", re.ASCII
-)
 MISSING: Final = ("", "nan", "none", "null", "<na>")
 
 
@@ -163,16 +158,11 @@ class Block:
         is_local = np.zeros(len(self), bool)  # These times need a correction from UTC.
         has_local_zone = self.local_zone != "UTC"
         if isinstance(cells, Texts) or cells.dtype.kind not in "iufM":
-            texts = texts_of(cells)
-            bare = [text.removesuffix("Z").removesuffix("+00:00") for text in texts.distinct]
-            if (moments := _bare_moments(bare)) is None:
-                times = self._each(column, _time_of_text, expected, np.int64)
-                lack_zones = map(_lacks_zone, texts.distinct)
-            else:
-                times = _times_of_moments(moments)[texts.codes]
-                lack_zones = map(operator.eq, bare, texts.distinct, strict=True)
-            if has_local_zone:
-                is_local = np.fromiter(lack_zones, bool, len(bare))[texts.codes]
+            times, forms = _read_moments(texts_of(cells))
+            is_moment, is_local = forms != Form.OTHER, (forms == Form.LOCAL) & has_local_zone
+            if not is_moment.all():
+                others = self.only(~is_moment)
+                times[~is_moment] = Block._each(others, column, _time_of_number, expected, np.int64)
         elif cells.dtype.kind == "M":
             times = _times_of_moments(cells)
             is_local[:] = has_local_zone and column not in self.zoned
@@ -180,8 +170,8 @@ class Block:
             times = _times_of_numbers(cells)
         if (times < 0).any():
             row = int(np.argmax(times < 0))
-            is_moment = _MOMENT.fullmatch(self.written(row, [column])[0].strip())
-            raise self.wrong(row, column, _PLAUSIBLE if is_moment else expected)
+            _, forms = _read_moments(encoded(self.written(row, [column])))
+            raise self.wrong(row, column, expected if forms[0] == Form.OTHER else _PLAUSIBLE)
         return self._from_local(column, times, is_local) if is_local.any() else times
 
     def _from_local(self, column: str, times_ns: Integers, is_local: Mask) -> Integers:
@@ -312,32 +302,16 @@ def _times_of_moments(moments: Column) -> Integers:
     return times
 
 
-def _bare_moments(texts: Sequence[str]) -> Column | None:
-    """Parse texts such as 2024-10-21T11:54:29.2 at once; None if one has another form."""
-    if not all(text[:2] == "20" and text[4:5] == "-" and 19 <= len(text) <= 29 for text in texts):
-        return None
-    try:
-        with warnings.catch_warnings():
-            warnings.simplefilter("error")  # numpy warns about other time zones
-            return np.array(texts, "datetime64[ns]")
-    except ValueError, Warning:
-        return None
-
-
-def _lacks_zone(text: str) -> bool:
-    moment = _MOMENT.fullmatch(text.strip())
-    return moment is not None and moment[3] is None
+def _read_moments(texts: Texts) -> tuple[Integers, npt.NDArray[np.uint8]]:
+    """The time and the `Form` of each row."""
+    distinct = packed(texts.distinct)
+    times, forms = read_moments(distinct.data, distinct.bounds, _EPOCH_END_S)
+    return times[texts.codes], forms[texts.codes]
 
 
 @in_own_context
-def _time_of_text(text: str) -> int:
-    """The time of a text, or -1 for an implausible date. Raises: ValueError."""
-    if moment := _MOMENT.fullmatch(text):
-        zone = "Z" if moment[3] in (None, "UTC") else moment[3]
-        seconds = round(datetime.fromisoformat(moment[1] + zone).timestamp())
-        if not EPOCH_S <= seconds < _EPOCH_END_S:
-            return -1
-        return seconds * NS + int((moment[2] or "").ljust(9, "0"))
+def _time_of_number(text: str) -> int:
+    """Raises: ValueError."""
     if _DECIMAL.fullmatch(text):
         number = Decimal(text)
         if number < 2 * DAY_S:

@@ -60,6 +60,7 @@ PLANE_TESTS: Final = (
     "tests/unit/history/test_keeping_tables.py",
     "tests/model/test_streams.py",
     "tests/unit/replay/test_book.py",
+    "tests/unit/replay/test_spellings.py",
 )
 TESTS: Final = (
     *PLANE_TESTS,

@@ -13,7 +13,7 @@ from typing import Final, NamedTuple
 
 import numpy as np
 
-from oms.lab.backtest.gaps import silences_of
+from oms.lab.backtest.gaps import Silences
 from oms.replay.halts import held_blocks
 from oms.replay.lobster import HALTED, NS, RESUMED, Kind, Messages
 from oms.replay.packets import Integers
@@ -42,12 +42,14 @@ class _Added(NamedTuple):
     signal: Signal
 
 
-def blocks_with_closures(recorded: Recording, day_start_ns: int) -> Iterator[Messages]:
+def blocks_with_closures(
+    recorded: Recording, silences: Silences, day_start_ns: int
+) -> Iterator[Messages]:
     """The messages of a recording and of its closures, in blocks.
 
     `day_start_ns` is the time of the first message of any instrument, since 1970.
     """
-    messages, silences = recorded.messages, silences_of(recorded)
+    messages = recorded.messages
     times_ns = messages["time_ns"]
     if recorded.disorder.delayed:
         times_ns = np.maximum.accumulate(times_ns)

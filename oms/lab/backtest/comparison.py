@@ -12,7 +12,6 @@ from oms._core.engine import Engine, Tape, sample_tape
 from oms.lab.backtest.agreement import Agreement
 from oms.lab.backtest.compared_seconds import compared_seconds
 from oms.lab.backtest.day_venue import Listing
-from oms.lab.backtest.gaps import gaps_of
 from oms.lab.backtest.recorded_book import Counts
 from oms.lab.backtest.start import zone_faults
 from oms.lab.steps import AGGRESSOR, CONTINUED, EXECUTION, FORM_COUNT, ORDER, STEP, Steps
@@ -88,8 +87,10 @@ def _stated_samples(listing: Listing) -> tuple[Rows, Integers]:
         return np.zeros(0, _SAMPLE), np.zeros(0, np.int64)
     times_ns = np.maximum.accumulate(best["time_ns"]) + recorded.midnight_ns
     first_ns = max(times_ns[0], recorded.messages["time_ns"][0] + recorded.midnight_ns)
+    midnight_ns = recorded.midnight_ns
+    gaps = [(midnight_ns + start, midnight_ns + end) for start, end in listing.silences.gaps]
     seconds_ns, weights = compared_seconds(
-        recorded, gaps_of(recorded), first_ns=int(first_ns), last_ns=int(times_ns[-1])
+        recorded, gaps, first_ns=int(first_ns), last_ns=int(times_ns[-1])
     )
     quotes = best.take(np.searchsorted(times_ns, seconds_ns, "right") - 1)
     samples = np.empty(len(quotes), _SAMPLE)

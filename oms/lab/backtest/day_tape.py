@@ -24,7 +24,8 @@ def tape_of(listings: Sequence[Listing], *, bar: Bar = no_bar) -> tuple[Tape, li
         one.recorded.midnight_ns + int(one.recorded.messages["time_ns"][0]) for one in listings
     )
     blocks = {
-        _book_of(one, writer): blocks_with_closures(one.recorded, start_ns) for one in listings
+        _book_of(one, writer): blocks_with_closures(one.recorded, one.silences, start_ns)
+        for one in listings
     }
     unfinished = list(blocks)
     done, total = 0, sum(len(one.recorded.messages) for one in listings)

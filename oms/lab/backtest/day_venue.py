@@ -9,6 +9,7 @@ import numpy as np
 
 from oms.admin.samples import GUEST, GUEST_FIRM, HUGE, replay_config
 from oms.config import FeesConfig, InstrumentConfig, UserConfig, VenueConfig
+from oms.lab.backtest.gaps import Silences, silences_of
 from oms.lab.broker import EXCHANGE
 from oms.messages.decimals import SCALE, fixed_text
 from oms.replay.lobster import DOLLAR, Kind
@@ -58,6 +59,7 @@ class Listing(NamedTuple):
 
     recorded: Recording
     listed: Listed
+    silences: Silences
 
     @property
     def instrument(self) -> DayInstrument:
@@ -90,7 +92,7 @@ def list_instrument(
         instrument, has_us_equity_ticks, reference_price, recorded.lot, inferred,
         tuple(names or [symbol]),
     )  # fmt: skip
-    return Listing(recorded, listed)
+    return Listing(recorded, listed, silences_of(recorded))
 
 
 def day_config(

@@ -53,14 +53,10 @@ def silences_of(recorded: Recording) -> Silences:
     )
 
 
-def gaps_of(recorded: Recording) -> list[Period]:
-    """The gaps, in nanoseconds since 1970."""
-    midnight_ns = recorded.midnight_ns
-    return [(midnight_ns + start, midnight_ns + end) for start, end in silences_of(recorded).gaps]
-
-
 def _ends_of_slots(times_ns: Integers) -> Integers:
-    lasts = np.flatnonzero(np.diff(times_ns // _SLOT_NS))
+    times_ns = np.ascontiguousarray(times_ns)  # The field of a record is slow to read repeatedly.
+    slots = times_ns // _SLOT_NS
+    lasts = np.flatnonzero(slots[1:] != slots[:-1])
     return np.concatenate([times_ns[[0, -1]], times_ns[lasts], times_ns[lasts + 1]])
 
 

@@ -30,7 +30,7 @@ def timelines_of(tape: Tape, listings: Sequence[Listing]) -> dict[int, Timeline]
     steps = np.frombuffer(cast("bytes", tape.entries), STEP)
     phases = steps[steps["flags"] & PHASE != 0]
     found = {}
-    for number, (recorded, _) in enumerate(listings):
+    for number, recorded in enumerate(one.recorded for one in listings):
         start_ns = recorded.midnight_ns + int(recorded.messages["time_ns"][0])
         own = phases[phases["form"] // FORM_COUNT == number]
         is_gap = own["flags"] & CANCELS != 0

@@ -3,11 +3,14 @@
 import gzip
 import random
 import re
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
 
 from oms.config import SettingsError
+from oms.replay.columns import packed
+from oms.replay.moments import Form, read_moments
 from oms.replay.recording import Recording, read
 from tests.support.seeds import seed_of_this_run
 from tests.unit.replay.recordings import LINES, RESULT, itch_day, result, written
@@ -89,3 +92,28 @@ def test_a_damaged_file_is_read_or_refused(tmp_path: Path, form: str) -> None:
         except Exception as error:
             raise AssertionError(f"seed {seed}, run {number}: {bytes(data)!r}") from error
         assert isinstance(found, Recording)
+
+
+def test_a_date_with_a_time_is_read_as_python_reads_it() -> None:
+    draw, texts, expected = random.Random(seed_of_this_run()), [], []
+    for _ in range(5_000):
+        year, month, day_of_month = draw.randint(2002, 2099), draw.randrange(14), draw.randrange(33)
+        clock = ":".join(f"{draw.choice([0, draw.randrange(end)]):02}" for end in (26, 62, 62))
+        start = f"{year}-{month:02}-{day_of_month:02}{draw.choice('T ')}{clock}"
+        decimals = str(draw.randrange(10**10)).zfill(10)[: draw.randrange(11)]
+        zone = draw.choice(["", "Z", "UTC", "+00:00", "-05:00", "+0530", "+24:00"])
+        fraction = decimals and draw.choice(".,") + decimals
+        texts.append(f" {start}{fraction}{draw.choice(['', ' '])}{zone}")
+        try:
+            moment = datetime.fromisoformat(start + zone.replace("UTC", "Z"))
+        except ValueError:
+            moment = None
+        if moment is None or len(decimals) > 9:
+            expected.append((-1, Form.OTHER))
+            continue
+        seconds = int(moment.replace(tzinfo=moment.tzinfo or UTC).timestamp())
+        form = Form.ZONED if zone else Form.LOCAL
+        expected.append((seconds * 10**9 + int(decimals.ljust(9, "0")), form))
+    column = packed(texts)
+    times_ns, forms = read_moments(column.data, column.bounds, 1 << 33)
+    assert list(zip(times_ns.tolist(), forms.tolist(), strict=True)) == expected
