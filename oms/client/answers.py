@@ -55,7 +55,9 @@ def _moves_price(terms: Terms, price: int) -> bool:
 
 
 def _firm_of(appendage: bytes) -> str:
-    firm = dict(parse_appendage(appendage)).get(Tag.FIRM, b"") if appendage else b""
+    if not appendage:
+        return ""
+    firm = dict(parse_appendage(appendage)).get(Tag.FIRM, b"")
     return _as_text(firm) if isinstance(firm, bytes) else ""
 
 

@@ -202,10 +202,12 @@ class OrderTable:
         order.cl_ord_id = message.cl_ord_id.decode("ascii", "replace")
         if order.time_in_force == "DAY":
             order.time_in_force = _time_in_force(message)
-        order.firm = _firm_of(message) or order.firm
         order.terms = terms_of_message(message.display, message.appendage)
         self._set_live_or_canceled(order, message.state)
-        self._set_link(order, numbers_of(message.appendage))
+        order.is_dormant = False
+        if message.appendage:
+            order.firm = _firm_of(message) or order.firm
+            self._set_link(order, numbers_of(message.appendage))
 
     def _set_link(self, order: Order, said: dict[int, int]) -> None:
         """Take an order's link and dormancy from the optional fields of its acceptance."""

@@ -43,18 +43,19 @@ class Drafts[OrderT: Order]:
         order.side = SIDE_OF_CODE[side_code(side)]
         order.order_qty = order.leaves_qty = self.scales.quantity(symbol, "qty", qty)
         order.price = self.scales.price(symbol, "price", price)
-        if terms is not NO_TERMS:
+        has_terms = terms is not NO_TERMS
+        if has_terms:
             terms = self._read_terms(symbol, terms)
         self.scales.note_order(order)
         tif = tif.upper()
-        is_at_once = price is None and not (terms.stop_price or terms.is_trailing)
-        order.time_in_force = "IOC" if is_at_once and tif == "DAY" else tif
+        is_stop = has_terms and bool(terms.stop_price or terms.is_trailing)
+        order.time_in_force = "IOC" if price is None and not is_stop and tif == "DAY" else tif
         order.firm = firm
         order.cl_ord_id = cl_ord_id
         order.terms = terms
-        if terms.stop_price or terms.is_trailing:
+        if is_stop:
             order._has_stop_limit = order.price != m.PRICE_MARKET
-        if terms is not NO_TERMS:
+        if has_terms:
             check_new_order(order)
         return order
 

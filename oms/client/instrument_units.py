@@ -6,6 +6,7 @@ that may have two meanings raises ValueError, and is never given one of them.
 """
 
 from decimal import Decimal
+from functools import lru_cache
 from typing import Final, NamedTuple
 
 from oms.client.computed_prices import UnitPrice, factor_of, is_unconverted
@@ -30,6 +31,8 @@ from oms.client.unit_errors import (
     quantity_error,
 )
 from oms.messages.decimals import fixed_text, parse_scaled
+
+_PRICES_KEPT: Final = 4_096  # A program sends the same prices again and again.
 
 
 class InstrumentUnits(NamedTuple):
@@ -61,7 +64,7 @@ class InstrumentUnits(NamedTuple):
         """Convert a price, or a distance between prices. Raises: ValueError."""
         decimals = self.price_decimals
         if type(price) is str:
-            units = self._parse_price(price)
+            units = _parse_price(price, self)
         elif isinstance(price, PriceUnits):
             units = price
             if isinstance(price, ScaledPrice) and price.quantity_scale != PRICE_SCALE - decimals:
@@ -76,7 +79,7 @@ class InstrumentUnits(NamedTuple):
             # With two decimals, `price / 100` is a decimal price, but as a distance it may be 1%.
             raise counts_units_error(price, decimals)
         else:
-            units = self._parse_price(str(price))
+            units = _parse_price(str(price), self)
         return not_reserved(units, price, decimals)
 
     def price_as_text(self, symbol: str, name: str, price: Price) -> str:
@@ -84,12 +87,6 @@ class InstrumentUnits(NamedTuple):
         if type(price) in (str, Decimal):  # The interface may allow more decimals.
             return str(price)
         return self.price_text(self.read_price(symbol, name, price))
-
-    def _parse_price(self, text: str) -> PriceUnits:
-        units, rest = divmod(parse_scaled(text, self.price_decimals), self.price_factor)
-        if rest:
-            raise ValueError(f"{text!r} is not a multiple of {self.price_unit}")
-        return PriceUnits(units)
 
     def read_quantity(self, symbol: str, name: str, qty: Quantity | float) -> int:
         """Convert a quantity to the instrument's smallest units. Raises: ValueError."""
@@ -129,6 +126,14 @@ class InstrumentUnits(NamedTuple):
 
 
 ORDINARY: Final = InstrumentUnits()
+
+
+@lru_cache(maxsize=_PRICES_KEPT)
+def _parse_price(text: str, instrument: InstrumentUnits) -> PriceUnits:
+    units, rest = divmod(parse_scaled(text, instrument.price_decimals), instrument.price_factor)
+    if rest:
+        raise ValueError(f"{text!r} is not a multiple of {instrument.price_unit}")
+    return PriceUnits(units)
 
 
 def units_of_scale(quantity_scale: int) -> InstrumentUnits:

@@ -62,6 +62,12 @@ class Line(Protocol):
     def wait(self, wait_s: float, *, wants_room: bool) -> tuple[bool, bool]:
         """Wait for received bytes, or room to write if wanted. Returns which of them there is."""
 
+    def skip_heartbeats(self, wait_s: float) -> int:
+        """Skip the first part of a long wait, if both sides would only send heartbeats in it.
+
+        Returns the time in nanoseconds by which the caller must postpone its timers.
+        """
+
     def send(self, data: bytes) -> int:
         """Write as much as there is room for; returns the number of bytes. Raises: OSError."""
 
@@ -115,6 +121,10 @@ class _Socket:
         poll.register(self._connection, select.POLLIN | (select.POLLOUT if wants_room else 0))
         happened = sum(event for _, event in poll.poll(wait_s * 1_000))
         return bool(happened & ~select.POLLOUT), bool(happened & select.POLLOUT)
+
+    def skip_heartbeats(self, wait_s: float) -> int:
+        del wait_s  # Only simulated time can be skipped.
+        return 0
 
     def receive(self) -> bytes:
         self._read_s = time.monotonic()

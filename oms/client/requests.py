@@ -47,7 +47,7 @@ def enter_packet(order: Order, link: LinkFields | None = None) -> bytes:
         display=display(order.terms),
         cross_type=CROSS_OF_TIME.get(order.time_in_force, m.CROSS_CONTINUOUS),
         cl_ord_id=ascii_field(order.cl_ord_id, OUCH_CL_ORD_ID_BYTES, "cl_ord_id"),
-        appendage=build_appendage(options),
+        appendage=build_appendage(options) if options else b"",
     )
     return soupbin.unsequenced(ouch.encode(message))
 

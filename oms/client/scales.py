@@ -28,6 +28,7 @@ from oms.messages.decimals import parse_scaled
 from oms.wire import extensions
 
 _DISTANCES: Final = ("trail", "peg_offset")
+_FRACTIONAL: Final = (float, Decimal)
 _QUANTITIES: Final = ("min_qty", "display_qty")
 _PLACEHOLDER_UNITS: Final = 1_000  # An order below 0.10 may really be moved by a factor of 10,000.
 
@@ -94,7 +95,7 @@ class Scales:
             return MARKET
         symbol = symbol.strip()
         units = self.units.get(symbol, ORDINARY)
-        if isinstance(price, float | Decimal) or (isinstance(price, str) and price.isdecimal()):
+        if price.isdecimal() if isinstance(price, str) else isinstance(price, _FRACTIONAL):
             self._check_size(symbol, price, former, units)
         if units is not ORDINARY and not is_integer(price) and not isinstance(price, UnitPrice):
             self._check_unit(symbol, name, price, units)

@@ -109,11 +109,8 @@ class Unacknowledged:
 
     def settle(self, number: int, events: list[AnyEvent]) -> None:
         """All requests up to `number` are done. Unanswered orders among them had no effect."""
-        while self._requests:
-            request = self.oldest
-            if request.number > number:
-                return
-            del self._requests[request.number]
+        while (oldest := next(iter(self._requests), number + 1)) <= number:
+            request = self._requests.pop(oldest)
             if request.target is not None:
                 request.target._cancel_numbers.remove(request.number)
             elif request.order is not None:

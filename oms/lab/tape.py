@@ -1,5 +1,6 @@
 """Converts a recording to what the compiled loop plays (`Engine.play`). Pure."""
 
+from bisect import bisect_right
 from collections.abc import Callable
 from typing import Final, NamedTuple
 
@@ -8,7 +9,7 @@ import numpy.typing as npt
 
 from oms._core.engine import Engine, Tape
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES, EVENT_BYTES
-from oms.lab.steps import ACCOUNT_ID, SESSION_ID
+from oms.lab.steps import ACCOUNT_ID, SESSION_ID, STEP
 from oms.messages.enums import OUCH_POLICY, CommandKind, EventKind, OrdType, Side, TimeInForce
 from oms.messages.event_dtype import numpy_layout
 from oms.messages.event_records import PLACES
@@ -110,6 +111,15 @@ class Alone(NamedTuple):
     end: int  # offset in the tape where the day ends: hours without events follow
     end_ns: int  # the time of the last entry
     other_best: bytearray  # see `other_best_of`
+
+
+def last_recorded_ns(tape: Tape, alone: Alone) -> int:
+    """The time of the entry after which the tape is over, or 0 if there is no such entry."""
+    if not tape.forms:
+        return alone.end_ns
+    times_ns = np.frombuffer(tape.entries, STEP)["time_ns"]  # type: ignore[call-overload]
+    count = bisect_right(times_ns, tape.last_ns)
+    return int(times_ns[count - 1]) if count else 0
 
 
 def play_alone(begin: bytes, tape: Tape) -> Alone:

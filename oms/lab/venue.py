@@ -7,7 +7,7 @@ neither the machine's clock nor chance, so equal calls make equal logs.
 
 import heapq
 from collections.abc import Callable, Iterable, Iterator, Sequence, Sized
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from typing import Final, NoReturn, Protocol
 
 from oms._core.engine import Clock, Engine, Tape
@@ -150,6 +150,7 @@ class Venue(Clock):
         self._glances = 0
         self._is_happening = False
         self.before_wait: Callable[[], None] | None = None  # watches a program
+        self.unwatched_until_ns = 0  # Before this time, `before_wait` need not see every wait.
         self.before_events: Callable[[bytes], None] | None = None  # It sees them before clients.
         self.after_events: Callable[[], None] | None = None  # It wakes the standing rules.
         self._waiting: list[Command] = []
@@ -269,6 +270,24 @@ class Venue(Clock):
                 do="pass a timeout to the wait, or add simulated traders with Market(robots=100)",
                 read="docs/lab.md, Simulated time",
             )
+
+    def alone_ns(self) -> int:
+        """How long a connection may skip its ticks, which must be the only timed call."""
+        if len(self._due) != 1 or self._is_happening:
+            return 0
+        if self.before_wait is not None:
+            return self.unwatched_until_ns - self.now_ns
+        return self.engine.last_timestamp_ns + QUIET_NS_MAX - self.now_ns
+
+    @contextmanager
+    def without_ticks(self, period_ns: int) -> Iterator[None]:
+        """Suspend the only timed call, and resume it after a whole number of its periods."""
+        when_ns, _, tick = self._due.pop()
+        try:
+            yield
+        finally:
+            when_ns -= min(0, (when_ns - self.now_ns) // period_ns) * period_ns
+            heapq.heappush(self._due, (when_ns, self.next_number(), tick))
 
     def run(self, until_ns: int, is_enough: Callable[[], bool]) -> bool:
         """Let time pass until `is_enough` is true, or `until_ns`. Returns whether it is true."""

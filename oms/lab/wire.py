@@ -41,6 +41,8 @@ TICK_NS: Final = 500_000_000  # between two heartbeat checks of the gateway's se
 LATENCY_MS_MAX: Final = 10_000
 _NS: Final = 1_000_000_000
 _MS: Final = 1_000_000
+_STEADY_NS: Final = _NS + TICK_NS  # While both sides send heartbeats, none is silent for longer.
+_RESUMED_NS: Final = 2 * _NS
 
 
 class Latency(NamedTuple):
@@ -77,6 +79,7 @@ class Wire(FaultConnection, Member):
         self._is_over = False  # the end of the connection was sent to the client
         self._is_cut = False  # bytes under way never arrive
         self._there_ns = self._back_ns = 0  # when the last bytes under way arrive
+        self._heard_ns = self._written_ns = 0  # The gateway has last received and sent bytes then.
         self._tick()
 
     @property
@@ -95,6 +98,27 @@ class Wire(FaultConnection, Member):
         if not self.has_news:
             self._venue.wait(int(wait_s * _NS) + (wait_s > 0), self)  # at least 1 ns
         return self.has_news, wants_room
+
+    def skip_heartbeats(self, wait_s: float) -> int:
+        """Let whole seconds pass without heartbeats, until the gateway has something to send.
+
+        The heartbeats repeat each second, so the rest of the wait passes exactly as it would have.
+        It is long enough for one more heartbeat, from which the client counts its ticks.
+        """
+        venue, began_ns = self._venue, self._venue.now_ns
+        wait_ns = min(int(wait_s * _NS), venue.alone_ns()) - _RESUMED_NS - self._latency.back_ns
+        is_steady = began_ns - min(self._heard_ns, self._written_ns) <= _STEADY_NS
+        if wait_ns < _NS or not (is_steady and self.is_quiet) or self._faults.is_active:
+            return 0
+        with venue.without_ticks(TICK_NS):
+            venue.wait(wait_ns - wait_ns % _NS, _Interruption(self))
+        skipped_ns = (venue.now_ns - began_ns) // _NS * _NS
+        self._heard_ns += skipped_ns
+        self._session.reading_paused(is_paused=False, now_ns=self._heard_ns)
+        if self._written_ns <= began_ns:
+            self._written_ns += skipped_ns
+            self._session.sent(self._written_ns)
+        return skipped_ns
 
     def send(self, data: bytes) -> int:
         if self._is_over:
@@ -147,7 +171,7 @@ class Wire(FaultConnection, Member):
     def _reach_gateway(self, data: bytes) -> None:
         if self._is_cut:
             return
-        now_ns = self._venue.now_ns
+        now_ns = self._heard_ns = self._venue.now_ns
         self._carry_out(self._session.receive(data, now_ns, now_ns + COMMAND_TTL_NS))
 
     def _carry_out(self, actions: list[Action]) -> None:
@@ -224,7 +248,8 @@ class Wire(FaultConnection, Member):
         return events if self._venue.broker is None else self._venue.broker.events_as_sent(events)
 
     def _write_to_client(self, data: bytes) -> None:
-        self._session.sent(self._venue.now_ns)
+        self._written_ns = self._venue.now_ns
+        self._session.sent(self._written_ns)
         while data:
             passed = self._faults.pass_on(self._session.session_id, data)
             self.do(passed)
@@ -270,3 +295,13 @@ class Wire(FaultConnection, Member):
         self._faults.use_directory(directory.views)
         self._session.use_directory(directory)
         self._carry_out(self._session.announce_directory())
+
+
+class _Interruption(NamedTuple):
+    """Ends a wait as soon as the gateway sends bytes, and not only when they arrive."""
+
+    wire: Wire
+
+    @property
+    def has_news(self) -> bool:
+        return not self.wire.is_quiet

@@ -12,7 +12,7 @@ import struct
 from collections.abc import Callable
 from typing import Final, cast, get_args
 
-import msgspec
+from msgspec.structs import astuple
 
 from oms.wire import ouch_messages as m
 from oms.wire.errors import ProtocolError
@@ -60,12 +60,9 @@ def _decoder(kind: type[m.Message]) -> _Decoder:
         if left < 0:
             reason = f"{kind.__name__} of {len(data) - offset} bytes is too short"
             raise ProtocolError(offset, reason)
-        values: tuple[int | bytes | None, ...] = unpack(data, offset)
-        if texts:
-            stripped = list(values)
-            for index in texts:
-                stripped[index] = cast("bytes", stripped[index]).rstrip(b" ")
-            values = tuple(stripped)
+        values = [*unpack(data, offset)]
+        for index in texts:
+            values[index] = values[index].rstrip(b" ")
         if left == 0 and may_lack_it:
             return kind(*values)
         if not has_appendage:
@@ -73,7 +70,8 @@ def _decoder(kind: type[m.Message]) -> _Decoder:
         end = offset + fixed
         if left < 2 or left - 2 != (data[end] << 8) | data[end + 1]:
             raise _wrong_appendage(data, offset, end)
-        return kind(*values, data[end + 2 :])
+        values.append(data[end + 2 :])
+        return kind(*values)
 
     return decode
 
@@ -90,26 +88,26 @@ def _wrong_appendage(data: bytes, offset: int, end: int) -> ProtocolError:
 def _encoder(kind: type[m.Message]) -> _Encoder:
     layout = struct.Struct(">B" + kind.FORMAT)
     sizes = _text_sizes(kind)
-    count = len(struct.Struct(">" + kind.FORMAT).unpack(bytes(layout.size - 1)))
+    has_appendage = "appendage" in kind.__struct_fields__
     type_code = kind.TYPE
 
     def encode_one(message: m.Message) -> bytes:
-        fields = msgspec.structs.astuple(message)
-        values = list(fields[:count])
+        values = [*astuple(message)]
+        appendage: bytes | None = values.pop() if has_appendage else None
         for index, size in sizes:
-            if len(values[index]) > size:
-                raise ValueError(f"{values[index]!r} does not fit {size} bytes")
-            values[index] = values[index].ljust(size)
+            text = values[index]
+            if len(text) > size:
+                raise ValueError(f"{text!r} does not fit {size} bytes")
+            values[index] = text.ljust(size)
         try:
             data = layout.pack(type_code, *values)
         except struct.error as error:
             raise ValueError(f"{message!r} does not fit its layout: {error}") from error
-        appendage = fields[count] if len(fields) > count else None
         if appendage is None:
             return data
         if len(appendage) > 0xFFFF:
             raise ValueError(f"appendage of {len(appendage)} bytes does not fit")
-        return data + _LENGTH.pack(len(appendage)) + cast("bytes", appendage)
+        return data + _LENGTH.pack(len(appendage)) + appendage
 
     return encode_one
 

@@ -40,6 +40,7 @@ from oms.lab.backtest.timeline import Timeline
 from oms.lab.backtest.undisturbed import Undisturbed
 from oms.lab.backtest.valuation import Contract
 from oms.lab.market import Market
+from oms.lab.tape import last_recorded_ns
 from oms.lab.trader import Trader
 from oms.lab.venue import Venue
 from oms.lab.wire import Latency, read_latency
@@ -358,6 +359,7 @@ class RecordedDay(Market):
         """
         client = self.client()
         self._venue.before_wait = self._end_if_over
+        self._venue.unwatched_until_ns = last_recorded_ns(self._tape, self._undisturbed.alone)
         try:
             with self._watched("client.sleep(0.1)"):
                 result = strategy(client)

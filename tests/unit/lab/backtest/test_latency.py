@@ -4,9 +4,10 @@ import random
 
 import pytest
 
-from oms.client import PriceUnits
+from oms.client import PriceUnits, Terms
 from oms.lab import Market
 from oms.lab.backtest.runner import play_backtest
+from oms.lab.wire import Wire
 from tests.unit.lab.strategy_days import ASK, BID, MS, lobster_file, random_flow, small_day
 
 BETTER_BID = "34210,1,3,100,1000500,1\n"
@@ -179,3 +180,33 @@ def test_a_trader_refuses_invalid_arguments(tmp_path, arguments, error, text):
         trader.enter(**valid | arguments)
     trader.enter(**valid)
     assert day.report().bought == 5
+
+
+@pytest.mark.parametrize("latency_ms", [0, (3, 170)])
+def test_skipped_heartbeats_change_nothing_in_the_log(tmp_path, monkeypatch, latency_ms):
+    trades = "".join(f"{34_200 + 7.3 * number:.1f},4,1,1,1000000,1\n" for number in range(1, 40))
+    path = lobster_file(tmp_path, "34200,1,1,100,1000000,1\n34200,1,2,100,1001000,-1\n" + trades)
+    ticks, tick = [], Wire._tick
+
+    def strategy(client):
+        draw = random.Random(1)
+        while True:
+            order = client.enter("TEST", "BUY", 2, "100.01", terms=Terms(lives_s=11))
+            client.sleep(draw.uniform(0, 25))
+            order.wait(draw.choice([None, 6]))
+
+    def play():
+        day = Market.day(path, latency_ms=latency_ms)
+        ticks.append(0)
+        assert day.play(strategy).fills
+        return bytes(day.internals.venue.log), day.monotonic_ns()
+
+    def counted_tick(wire):
+        ticks[-1] += 1
+        tick(wire)
+
+    monkeypatch.setattr(Wire, "_tick", counted_tick)
+    with_skips = play()
+    monkeypatch.setattr(Wire, "skip_heartbeats", lambda *_: 0)
+    assert with_skips == play()
+    assert ticks[0] < ticks[1]
