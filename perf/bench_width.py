@@ -7,6 +7,8 @@ The narrow venue has 10 accounts that hold all of its 4 instruments. The wide on
 instruments, and 1,000 accounts that each hold the same 64. Both run with one node, and take turns.
 Each figure is CPU time or peak memory, and each ratio is the median of the rounds' ratios. The exit
 code is 1 if a ratio misses its target.
+
+`slow_features.py` then times further features once, with a small and a large input.
 """
 
 import argparse
@@ -28,6 +30,7 @@ from oms.config import AccountConfig, CapacityConfig, InstrumentConfig, UserConf
 from oms.datadir.processes import HISTORY, Processes
 from oms.gateways.http.admin.operation_routes import PREFIX
 from oms.lab import Market
+from perf import slow_features
 from perf.builds_in_turn import OWN
 from perf.figures import progress, show
 from perf.request_cost.venue import (
@@ -84,6 +87,7 @@ def main() -> int:
         }
         for name in rounds[0][0]
     }
+    figures |= slow_features.measure_inputs()
     show(figures, as_json=asked.json)
     missed = [name for name, target in TARGETS.items() if figures[name]["ratio"] > target]
     for name in missed:

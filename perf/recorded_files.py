@@ -1,7 +1,7 @@
-"""Writes generated order flow as a LOBSTER file or as a pair of Tardis files.
+"""Writes generated order flow as a LOBSTER file, a pair of Tardis files, or quotes and trades.
 
-Called by bench_load.py, day_memory.py and report_memory.py. The same number of rows always gives
-the same files.
+Called by bench_load.py, day_memory.py, report_memory.py and slow_features.py. The same arguments
+always give the same files.
 """
 
 from collections import Counter
@@ -18,6 +18,7 @@ PIECE: Final = 100_000  # generated messages, which are repeated with new ids an
 OPEN_NS: Final = 34_200 * NS
 DAY_NS: Final = 23_400 * NS
 MIDNIGHT_NS: Final = 1_704_153_600 * NS  # 2024-01-02
+NEW_YORK_NS: Final = 5 * 3_600 * NS  # New York is this far behind UTC on that day.
 
 
 def write_lobster(folder: Path, count: int) -> Path:
@@ -45,6 +46,27 @@ def write_tardis(folder: Path, count: int) -> tuple[Path, Path]:
             book.write(f"{start},false,{side},{price / DOLLAR},{amount}\n")
             if kind == Kind.EXECUTE:
                 trades.write(f"{start},{time_us},{aggressor},{price / DOLLAR},{size / 1_000}\n")
+    return paths
+
+
+def write_quotes(folder: Path, count: int, seed: int = 1) -> tuple[Path, Path]:
+    """Write `count` best quotes of a random walk, and a trade at every tenth bid."""
+    paths, draw = (folder / "quotes.csv", folder / "prints.csv"), np.random.default_rng(seed)
+    cents = 10_000 + np.cumsum(draw.choice([-1, 0, 1], count, p=[0.02, 0.96, 0.02]))
+    times_ns = MIDNIGHT_NS + NEW_YORK_NS + OPEN_NS + np.arange(count) * (DAY_NS // count)
+    times = np.datetime_as_string(times_ns.astype("datetime64[ns]"))
+    sizes = 100 * draw.integers(1, 30, (2, count))
+    with paths[0].open("w") as quotes, paths[1].open("w") as trades:
+        quotes.write("time,bid_price,ask_price,bid_size,ask_size\n")
+        trades.write("time,price,size,exchange\n")
+        rows = zip(times.tolist(), cents.tolist(), *sizes.tolist(), strict=True)
+        last_bid = 0
+        for place, (time, bid, bid_size, ask_size) in enumerate(rows):
+            start = f"{time.replace('T', ' ')}+00:00"
+            quotes.write(f"{start},{bid / 100},{(bid + 1) / 100},{bid_size},{ask_size}\n")
+            if place % 10 == 5:
+                trades.write(f"{start},{last_bid / 100},100,N\n")
+            last_bid = bid
     return paths
 
 
