@@ -307,12 +307,19 @@ def cancel_name(data: bytes, offset: int) -> str | None:
 def happened(data: bytes, offset: int, apply: ApplyEvent = apply_event) -> Happened:
     """Read an event by itself, without knowledge of the order's earlier events."""
     event = unpack_event(data, offset)
+    return Happened(event, order_after(event, data, offset, apply))
+
+
+def order_after(
+    event: Event, data: bytes, offset: int, apply: ApplyEvent = apply_event
+) -> OrderState:
+    """The order of `happened`, for a caller that has already unpacked the event."""
     if event.kind in REFUSALS:
         before = named_order(data, offset) if event.kind == _CANCEL_REJECTED else None
-        return Happened(event, before or refused(*read_event(data, offset), data, offset))
+        return before or refused(*read_event(data, offset), data, offset)
     order = new_state(event)
     apply(order, event, data, offset)
-    return Happened(event, order)
+    return order
 
 
 def new_state(event: Event) -> OrderState:

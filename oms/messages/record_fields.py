@@ -6,7 +6,11 @@ never shown. Only for display: the engine reads the layouts itself.
 """
 
 import struct
-from typing import Final
+from collections import Counter
+from collections.abc import Callable
+from functools import cache
+from itertools import compress
+from typing import Any, Final, NamedTuple
 
 import msgspec
 
@@ -17,12 +21,9 @@ from oms.messages.enums import CommandKind, LaterKind, NameRole, Protocol
 from oms.messages.reasons import RejectReason
 
 Value = int | str
+# A converter takes a number other than 0, or bytes. It returns None to omit the field.
+_Converter = Callable[[Any], Value | None]  # type: ignore[explicit-any]  # `struct` has no types.
 
-# By kind: the names of a record's fields, and a struct that reads them. A tick table's rows follow.
-_READERS: Final = {
-    kind: (tuple(name for name in places if name != "rows"), r.pick(kind))
-    for kind, places in r.LAYOUTS.items()
-}
 _WORDS: Final = {
     "side": words.SIDES,
     "ord_type": words.ORD_TYPES,
@@ -38,7 +39,7 @@ _UNSAID: Final = frozenset({"kind", "row_count"})
 _PRINTABLE: Final = range(0x21, 0x7F)
 
 
-class CommandText(msgspec.Struct, frozen=True):
+class CommandText(msgspec.Struct, frozen=True, gc=False):
     """One command of an entry, as text."""
 
     kind: str
@@ -65,11 +66,8 @@ def is_batch(batch: bytes) -> bool:
 def batch_summary(batch: bytes) -> BatchText:
     """An entry's time and kinds of commands. Raises: ValueError when it is no such entry."""
     count, timestamp_ns = _read_header(batch)
-    kinds: dict[str, int] = {}
-    for offset in range(BATCH_HEADER_BYTES, len(batch), COMMAND_BYTES):
-        name = _kind_name(batch[offset])
-        kinds[name] = kinds.get(name, 0) + 1
-    return BatchText(timestamp_ns, count, kinds)
+    kinds = Counter(batch[BATCH_HEADER_BYTES::COMMAND_BYTES])
+    return BatchText(timestamp_ns, count, {_kind_name(kind): n for kind, n in kinds.items()})
 
 
 def batch_commands(batch: bytes) -> list[CommandText]:
@@ -83,20 +81,63 @@ def batch_commands(batch: bytes) -> list[CommandText]:
 
 def command_fields(record: bytes) -> CommandText:
     """One command record as text; prices and money in 10^-4 units, as in the log."""
-    name = _kind_name(record[0])
-    if record[0] not in _READERS:
-        return CommandText(name, {"bytes": record.hex()})
-    names, reader = _READERS[record[0]]
-    values = reader.unpack(record)
-    fields: dict[str, Value] = {}
-    for key, value in zip(names, values, strict=False):
-        if key == "trail" and (percent := trails.percent_of(value)):
-            fields["trail_percent"] = percent
-        elif key not in _UNSAID and (value.strip(b"\0 ") if isinstance(value, bytes) else value):
-            fields[key] = _value_text(key, value)
-    if record[0] == CommandKind.SET_TICKS and (rows := _rows(values[len(names) :])):
+    reader = _reader_of(record[0])
+    if reader is None:
+        return CommandText(_kind_name(record[0]), {"bytes": record.hex()})
+    name, keys, layout, converters = reader
+    values = layout.unpack(record)
+    fields = dict(compress(zip(keys, values, strict=False), values))
+    for key, convert in converters:
+        if key in fields:
+            if (text := convert(fields[key])) is None:
+                del fields[key]
+            else:
+                fields[key] = text
+    if "trail" in fields and (percent := trails.percent_of(fields["trail"])):
+        fields = dict(
+            ("trail_percent", percent) if item[0] == "trail" else item for item in fields.items()
+        )
+    if len(values) > len(keys) and (rows := _rows(values[len(keys) :])):
         fields["rows"] = rows
     return CommandText(name, fields)
+
+
+class _Reader(NamedTuple):
+    """How one kind of command is shown. A tick table's rows follow the values that have keys."""
+
+    name: str
+    keys: tuple[str, ...]
+    layout: struct.Struct
+    converters: tuple[tuple[str, _Converter], ...]  # Other fields are shown as numbers.
+
+
+@cache
+def _reader_of(kind: int) -> _Reader | None:
+    if kind not in r.LAYOUTS:
+        return None
+    codes = {key: code for key, (_, code) in r.LAYOUTS[kind].items() if key != "rows"}
+    converters = tuple(
+        (key, convert) for key, code in codes.items() if (convert := _converter(key, code))
+    )
+    return _Reader(_kind_name(kind), tuple(codes), r.pick(kind), converters)
+
+
+def _converter(key: str, code: str) -> _Converter | None:
+    """`code` is the field's format in `struct`."""
+    is_text = code.endswith("s")
+    if key in _UNSAID:
+        return lambda _: None
+    if key in _HIDDEN:
+        return lambda value: None if is_text and not words.text(value) else "(hidden)"
+    if is_text:
+        return lambda value: words.text(value) or None
+    if key in _CHARACTERS:
+        return lambda value: chr(value) if value in _PRINTABLE else value
+    if key == "cluster_id":
+        return "{:016x}".format
+    if known := _WORDS.get(key):
+        return lambda value: known.get(value, value)
+    return None
 
 
 def _rows(values: tuple[int, ...]) -> str:
@@ -119,18 +160,6 @@ def _read_header(batch: bytes) -> tuple[int, int]:
 
 
 def _kind_name(number: int) -> str:
-    if number not in _READERS:
+    if number not in r.LAYOUTS:
         return f"KIND_{number}"
     return (LaterKind if number in set(LaterKind) else CommandKind)(number).name
-
-
-def _value_text(key: str, value: int | bytes) -> Value:
-    if key in _HIDDEN:
-        return "(hidden)"
-    if isinstance(value, bytes):
-        return words.text(value)
-    if key in _CHARACTERS and value in _PRINTABLE:
-        return chr(value)
-    if key == "cluster_id":
-        return f"{value:016x}"
-    return _WORDS[key].get(value, value) if key in _WORDS else value

@@ -5,9 +5,10 @@ after another while they are printed, together with the log's entries. Promises:
 quantities have the decimals of that time.
 """
 
+import contextlib
 import heapq
 import itertools
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from operator import attrgetter, ne
 from typing import Final, NamedTuple
 
@@ -93,11 +94,8 @@ class Day:
             numbers = memoryview(data).cast("Q")[_SEQ_AT :: EVENT_BYTES // 8].tolist()
             missing += sum(map(ne, numbers, range(at, at + len(numbers))))
             sessions = memoryview(data).cast("I")[_SESSION_AT :: EVENT_BYTES // 4].tolist()
-            for place, (kind, session_id) in enumerate(
-                zip(data[::EVENT_BYTES], sessions, strict=True)
-            ):
-                if kind != _DAY_STARTED and session_id != self._session_id:
-                    continue
+            days = _places_of(_DAY_STARTED, data[::EVENT_BYTES])
+            for place in sorted({*days, *_places_of(self._session_id, sessions)}):
                 event = unpack_event(data, place * EVENT_BYTES)
                 if event.kind == _DAY_STARTED and not self._is_over:
                     is_day = event.order_id == day
@@ -158,9 +156,8 @@ class Day:
         )
 
     def _venue_messages(self, own: Numbered) -> Iterator[FixMessage]:
-        if self._rescaled:
-            self._names.scales = self._scales_at(own.event_seq)
-            self._names.rescaled_ns = 0  # The log has every change, and the directory only a few.
+        if self._rescaled:  # The log has every change, and the directory only a few.
+            self._speaker.use_scales(self._scales_at(own.event_seq))
         begin = max(self._file.base + 1, own.event_seq - _LEADS_MAX)
         records = self._file.read(begin, own.event_seq - begin + 1)
         offset = len(records) - EVENT_BYTES
@@ -212,14 +209,20 @@ class Day:
         """The session's commands in an entry, each after its names and its link's other orders."""
         words = memoryview(batch)[BATCH_HEADER_BYTES:].cast("I")
         sessions = words[_SESSION_OF_COMMAND_AT :: COMMAND_BYTES // 4].tolist()
-        if self._session_id not in sessions:
-            return
-        records: list[bytes] = []
-        for place, session_id in enumerate(sessions):
-            offset = BATCH_HEADER_BYTES + place * COMMAND_BYTES
-            records.append(batch[offset : offset + COMMAND_BYTES])
-            if records[-1][0] in _LEADING:
+        kinds = batch[BATCH_HEADER_BYTES::COMMAND_BYTES]
+        starts = range(BATCH_HEADER_BYTES, len(batch), COMMAND_BYTES)
+        for last in _places_of(self._session_id, sessions):
+            if kinds[last] in _LEADING:
                 continue
-            if session_id == self._session_id:
-                yield records
-            records = []
+            first = last
+            while first and kinds[first - 1] in _LEADING:
+                first -= 1
+            yield [batch[start : start + COMMAND_BYTES] for start in starts[first : last + 1]]
+
+
+def _places_of[T](wanted: T, values: Sequence[T]) -> Iterator[int]:
+    """Search with `index`, because most records belong to other sessions."""
+    place = -1
+    with contextlib.suppress(ValueError):
+        while True:
+            yield (place := values.index(wanted, place + 1))

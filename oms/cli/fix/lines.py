@@ -22,7 +22,7 @@ class Form(Enum):
     SOH = "soh"
 
 
-class FieldLine(msgspec.Struct, frozen=True, omit_defaults=True):
+class FieldLine(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     """One field as an object."""
 
     tag: int
@@ -51,7 +51,9 @@ def print_raw(message: bytes, form: Form) -> None:
 
 
 def meaning(tag: str, value: str) -> str:
-    known = MEANINGS.get(tag, {})
+    known = MEANINGS.get(tag)
+    if known is None:
+        return ""
     return ", ".join(known[part] for part in value.split(" ") if part in known)
 
 

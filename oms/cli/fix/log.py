@@ -1,7 +1,10 @@
 """`oms fix log`: prints a FIX session's messages of a day from a node's events and log."""
 
 import sys
+from collections.abc import Callable
 from datetime import UTC, tzinfo
+from functools import cache, lru_cache
+from itertools import starmap
 from pathlib import Path
 from typing import Annotated, Final
 
@@ -28,6 +31,7 @@ from oms.messages.fix_versions import parse_version
 from oms.node.event_file import EventFile
 
 _READ: Final = "docs/logs.md, FIX messages"
+_REPEATED_FIELDS_MAX: Final = 4_096
 
 
 class MessageFilter(msgspec.Struct, frozen=True):
@@ -211,30 +215,39 @@ class _Printer:
         self._parties = parties
         self._form = form
         self._times = times
-        self._names = {text: names_of_tags(version) for text, version in SPOKEN.items()}
         self._encode = msgspec.json.Encoder().encode
 
     def print(self, message: FixMessage) -> None:
         self.count += 1
-        if self._form in {Form.RAW, Form.SOH}:
+        if self._form is Form.RAW or self._form is Form.SOH:
             print_raw(self._parties.encode(message), self._form)
             return
         line = self._line(message)
         is_json = self._form is Form.JSON
-        print(self._encode(line).decode() if is_json else line_text(line, self._times))
+        text = self._encode(line).decode() if is_json else line_text(line, self._times)
+        sys.stdout.write(f"{text}\n")
 
     def _line(self, message: FixMessage) -> MessageLine:
         kind = message.msg_type.decode("latin-1")
-        names_of_fields, names_of_messages = self._names[message.begin_string]
-        fields = [(tag.decode(), value.decode("latin-1")) for tag, value in message.body]
+        field_line, names_of_messages = _vocabulary(message.begin_string)
         return MessageLine(
             utc_text(message.time_ns),
             "client" if message.by_client else "venue",
             message.number,
             kind,
             names_of_messages.get(kind, ""),
-            [
-                FieldLine(int(tag), names_of_fields.get(tag, ""), value, meaning(tag, value))
-                for tag, value in fields
-            ],
+            list(starmap(field_line, message.body)),
         )
+
+
+@cache
+def _vocabulary(begin_string: bytes) -> tuple[Callable[[bytes, bytes], FieldLine], dict[str, str]]:
+    """Return the function that describes a version's fields, and the names of its messages."""
+    names_of_fields, names_of_messages = names_of_tags(SPOKEN[begin_string])
+
+    @lru_cache(maxsize=_REPEATED_FIELDS_MAX)
+    def field_line(tag: bytes, value: bytes) -> FieldLine:
+        key, text = tag.decode(), value.decode("latin-1")
+        return FieldLine(int(tag), names_of_fields.get(key, ""), text, meaning(key, text))
+
+    return field_line, names_of_messages

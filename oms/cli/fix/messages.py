@@ -11,12 +11,13 @@ from itertools import pairwise
 from typing import Final, NamedTuple
 
 from oms.bounds import EVENT_BYTES
-from oms.gateways.fix.carried import message_of
+from oms.gateways.fix.carried import is_carried, message_of
 from oms.gateways.fix.dictionary import read_table
 from oms.gateways.fix.listing import NOTHING_LISTED, Listing
 from oms.gateways.fix.order_lists import POLICIES
 from oms.gateways.fix.parties import WITH_PARTIES, list_id_in
 from oms.gateways.fix.pieces import Piece, Totals
+from oms.gateways.fix.plain import ReportWriters
 from oms.gateways.fix.proposal import Proposal
 from oms.gateways.fix.reports import Message, Reporter
 from oms.gateways.fix.request_terms import ON_CLOSE_42, ORD_TYPE_OF, TIME_OF
@@ -29,11 +30,12 @@ from oms.messages.event_records import pick
 from oms.messages.party_fields import read_parties
 from oms.messages.record_fields import CommandText, Value
 from oms.messages.views import SessionView
-from oms.wire.fix import Field, encode
+from oms.wire.fix import Field, encode, parse
 from oms.wire.fix_values import write_decimal, write_time
 
 SPOKEN: Final = VERSIONS  # by FIX 8
 TIME_DIGITS: Final = 3  # if none are agreed
+_HEADER_FIELDS: Final = 7  # These are the tags 8, 9, 35, 34, 49, 52 and 56.
 _NUMBER_TIME: Final = pick("out_seq", "timestamp_ns")
 _ANSWERS_TO_LOGONS: Final = frozenset((EventKind.SESSION_LOGGED_IN, EventKind.LOGON_REJECTED))
 _LOGIN: Final = pick("reason", "client_seq", "qty")  # Opening, nonce, client's last MsgSeqNum
@@ -129,11 +131,31 @@ class Speaker:
             )
             for begin_string, version in VERSIONS.items()
         }
+        self._plain = {
+            begin_string: ReportWriters(
+                session.session_id,
+                (begin_string, parties.venue, parties.client),
+                parties.time_digits,
+                names,
+                parties.listing.reported(begin_string),
+                comp_id_of=reporter.comp_id_of,
+                unnamed=None,
+            )
+            for begin_string, reporter in self._reporters.items()
+        }
+        self._names = names
         self._directory = names.views
         self._logons = logons
         self._read = read
         self._first_seq = first_seq
         self._totals: Totals = {}
+
+    def use_scales(self, scales: dict[int, tuple[int, int]]) -> None:
+        """Use these decimals for the next events, whatever the directory has for their time."""
+        if scales != self._names.scales or self._names.rescaled_ns:
+            self._names.scales, self._names.rescaled_ns = scales, 0
+            for writers in self._plain.values():
+                writers.use_names(self._names)
 
     def say(self, records: bytes, nonce: int) -> Iterator[FixMessage]:
         """The messages for the last of `records`; several when the session gets others' copies."""
@@ -152,9 +174,15 @@ class Speaker:
             if whole[offset] in _ANSWERS_TO_LOGONS:
                 message = self._logon_answer(number, time_ns, *_LOGIN.unpack_from(whole, offset))
             else:
-                gap = b"4", [(b"36", b"%d" % (number + 1)), (b"123", b"Y")]
-                message = message_of(self._reporters[begin_string], whole, offset) or gap
+                message = self._report(begin_string, whole, offset, time_ns) or _gap_fill(number)
             yield FixMessage(begin_string, False, time_ns, number, *message)
+
+    def _report(self, begin_string: bytes, data: bytes, offset: int, time_ns: int) -> Message | None:
+        """Like the gateway, prefer the compiled writer, which accepts only ordinary reports."""
+        writer = None if is_carried(data, offset) else self._plain[begin_string].at(time_ns)
+        if writer and (plain := writer.write(data, offset, time_ns)) and (fields := parse(plain)):
+            return b"8", fields[_HEADER_FIELDS:-1]
+        return message_of(self._reporters[begin_string], data, offset)
 
     def _logon_answer(
         self, number: int, time_ns: int, opening: int, nonce: int, heard: int
@@ -165,7 +193,7 @@ class Speaker:
             return b"A", []
         texts = wording_at(time_ns, self._directory).logon
         if proposal.is_unanswered(texts, opening):
-            return b"4", [(b"36", b"%d" % (number + 1)), (b"123", b"Y")]
+            return _gap_fill(number)
         return proposal.answer(texts, expected=heard + 1, next_number=number, opening=opening)
 
 
@@ -277,6 +305,10 @@ class Listener:
         if fields.get("expire_ns"):
             found.append((b"126", write_time(_whole_number(fields, "expire_ns"))))
         return [(tag, value) for tag, value in found if value]
+
+
+def _gap_fill(number: int) -> Message:
+    return b"4", [(b"36", b"%d" % (number + 1)), (b"123", b"Y")]
 
 
 def _by_role(names: list[CommandText]) -> dict[str, dict[str, Value]]:

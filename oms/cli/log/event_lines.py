@@ -14,11 +14,11 @@ from oms.bounds import PER_SHARE_SCALE
 from oms.history.safe_text import inert, plain, utc_text
 from oms.messages import views, words
 from oms.messages.corporate_actions import action_at, payment_at
-from oms.messages.decimals import SCALE, decimal_text, price_text, quantity_text, to_text
+from oms.messages.decimals import SCALE, decimal_text, price_text, quantity_text
 from oms.messages.enums import CommandKind, EventFlag, EventKind, LaterKind, OrdType
-from oms.messages.event_records import KEY_REPEATED
+from oms.messages.event_records import KEY_REPEATED, Event, unpack_event
 from oms.messages.links import membership_at
-from oms.messages.order import REFUSALS, happened, read_event
+from oms.messages.order import REFUSALS, order_after, read_event
 from oms.messages.records import field_at
 from oms.messages.refusals import refusal_at
 from oms.messages.sent_quantity import sent_quantity
@@ -63,10 +63,14 @@ _REASONS: Final[dict[int, Words]] = {
 _COMMANDS: Final = Words(CommandKind, LaterKind)
 _DORMANT: Final = int(EventFlag.DORMANT)
 _BLANKS: Final = "\0 "
-_WRITTEN: Final = frozenset(("user", "account", "symbol", "client_order_id"))  # by somebody
+_CANCEL_REJECTED: Final = int(_K.CANCEL_REJECTED)
+_EXECUTED: Final = int(_K.ORDER_EXECUTED)
+_MARKET: Final = int(OrdType.MARKET)
+_REFUSED_WORD: Final = WORDS[_K.ADMIN_REJECTED]
+_TRIPPED_WORD: Final = WORDS[_K.ACCOUNT_TRIPPED]
 
 
-class EventLine(msgspec.Struct, frozen=True, omit_defaults=True):
+class EventLine(msgspec.Struct, gc=False, omit_defaults=True):
     """An event as an object, without empty fields."""
 
     event: int
@@ -91,6 +95,12 @@ class EventLine(msgspec.Struct, frozen=True, omit_defaults=True):
     limit: str = ""  # The reject reason of the limit that has canceled or reduced the order.
 
 
+# These are the places of the fields whose text a user has written.
+_WRITTEN: Final = tuple(
+    map(EventLine.__struct_fields__.index, ("user", "account", "symbol", "client_order_id"))
+)
+
+
 class LogNames(NamedTuple):
     """The names of users, accounts and instruments by number."""
 
@@ -108,78 +118,86 @@ class LogNames(NamedTuple):
         )
 
 
-def event_line(data: bytes, offset: int, directory: LogNames, scale: int) -> EventLine:
-    """The event at `offset`. `scale`: decimals of its instrument's quantities at that time."""
-    event, name = read_event(data, offset)
+def event_line(
+    data: bytes, offset: int, directory: LogNames, scale: int, *, is_for_text: bool = False
+) -> EventLine:
+    """The event at `offset`. `scale`: decimals of its instrument's quantities at that time.
+
+    `is_for_text` permits a line without `open_quantity` and `client_order_id`. They take the most
+    time, and `text_line` does not show them.
+    """
+    event = unpack_event(data, offset)
     kind = event.kind
-    names = (
+    line = EventLine(
+        event.event_seq,
+        utc_text(event.timestamp_ns),
+        WORDS[kind],
         directory.users.get(event.session_id, ""),
         directory.accounts.get(event.account_id, ""),
         directory.symbols.get(event.instrument_id, ""),
     )
-    time = utc_text(event.timestamp_ns)
-    if kind == _K.ACCOUNT_TRIPPED:
-        trip = trip_at(data, offset)
-        return EventLine(
-            event.event_seq, time, WORDS[kind], *names, reason="DAY_LIMIT", explanation=trip.text
-        )
-    if kind in _CORPORATE:
-        line = EventLine(event.event_seq, time, WORDS[kind], *names, reason=_COMMANDS[event.reason])
-        return _with_amounts(line, data, offset, scale)
-    if kind not in ORDERS:
-        return EventLine(
-            event.event_seq,
-            time,
-            WORDS[kind],
-            *names,
-            reason=_reason(kind, event.reason, event.qty, event.order_id),
-            explanation=field_at(event.qty, event.bad_field) if kind == _K.ADMIN_REJECTED else "",
-        )
-    has_qty = kind != _K.CANCEL_REJECTED
-    leaves, client_order_id = event.leaves_qty, ""
-    if kind != _K.ORDER_EXECUTED or name is not None:  # most events say all of it themselves
-        order = happened(data, offset).order
-        leaves, client_order_id = order.leaves, order.client_order_id
-    price = _price(event.price, scale) if event.price else ""  # of a cancel: it was at market
-    if event.ord_type == OrdType.MARKET:
-        price = "market"
-    explained, link = "", membership_at(data, offset)
-    if kind in REFUSALS or is_canceled_by_limit(event):
-        explained = refusal_at(data, offset, (SCALE - scale, scale)).text
-    return EventLine(
-        event.event_seq,
-        time,
-        WORDS[kind],
-        *names,
-        side=words.SIDES[event.side] if event.side else "",
-        quantity=(sent_quantity(data, offset) or _quantity(event.qty, scale)) if has_qty else "",
-        price=price if has_qty else "",
-        open_quantity=_quantity(leaves, scale) if has_qty else "",
-        match_id=event.match_id if kind in FILLS else 0,
-        fee=to_text(event.fee).replace(",", "") if kind in FILLS and event.fee else "",
-        reason=_reason(kind, event.reason),
-        order=event.user_ref_num,
-        client_order_id=client_order_id,
-        explanation=explained,
-        limit=words.EXACT_REFUSALS[event.reject_reason] if is_canceled_by_limit(event) else "",
-        link_id=link.link_id,
-        link_role=link.role,
-        dormant=bool(leaves and event.flags & _DORMANT),
-    )
+    if kind in ORDERS:
+        _add_order(line, event, data, offset, scale)
+        if not is_for_text or event.flags & _DORMANT:
+            _add_state(line, event, data, offset, scale)
+    elif kind == _K.ACCOUNT_TRIPPED:
+        line.reason, line.explanation = "DAY_LIMIT", trip_at(data, offset).text
+    elif kind in _CORPORATE:
+        line.reason = _COMMANDS[event.reason]
+        _add_amounts(line, data, offset, scale)
+    else:
+        line.reason = _reason(kind, event.reason, event.qty, event.order_id)
+        if kind == _K.ADMIN_REJECTED:
+            line.explanation = field_at(event.qty, event.bad_field)
+    return line
 
 
-def _with_amounts(line: EventLine, data: bytes, offset: int, scale: int) -> EventLine:
+def _add_order(line: EventLine, event: Event, data: bytes, offset: int, scale: int) -> None:
+    kind = event.kind
+    line.reason, line.order = _reason(kind, event.reason), event.user_ref_num
+    if event.side:
+        line.side = words.SIDES[event.side]
+    if kind != _CANCEL_REJECTED:
+        line.quantity = _quantity(event.qty, scale)
+        if event.ord_type == _MARKET:
+            line.price = "market"
+        elif event.price:  # The cancel of a market order has none.
+            line.price = _price(event.price, scale)
+    if kind in FILLS:
+        line.match_id = event.match_id
+        line.fee = _money(fee) if (fee := event.fee) else ""
+    elif kind in REFUSALS:
+        line.quantity = sent_quantity(data, offset) or line.quantity
+    elif event.reject_reason and is_canceled_by_limit(event):
+        line.limit = words.EXACT_REFUSALS[event.reject_reason]
+    if line.limit or kind in REFUSALS:
+        line.explanation = refusal_at(data, offset, (SCALE - scale, scale)).text
+    if (link := membership_at(data, offset)).bits:
+        line.link_id, line.link_role = link.link_id, link.role
+
+
+def _add_state(line: EventLine, event: Event, data: bytes, offset: int, scale: int) -> None:
+    """Add the state of the order after the event."""
+    leaves = event.leaves_qty
+    if event.kind != _EXECUTED or read_event(data, offset)[1] is not None:
+        order = order_after(event, data, offset)
+        leaves, line.client_order_id = order.leaves, order.client_order_id
+    if event.kind != _CANCEL_REJECTED:
+        line.open_quantity = _quantity(leaves, scale)
+    line.dormant = bool(leaves and event.flags & _DORMANT)
+
+
+def _add_amounts(line: EventLine, data: bytes, offset: int, scale: int) -> None:
     """Add the amount per share as the price, and a payment's position as the quantity."""
     if data[offset] == _K.CORPORATE_ACTION:
         action = action_at(data, offset)
-        per_share, quantity, explanation = action.per_share, "", f"key {action.payment_key}"
+        per_share, line.explanation = action.per_share, f"key {action.payment_key}"
     else:
         paid = payment_at(data, offset)
-        per_share, quantity = paid.per_share, _quantity(paid.position, scale)
+        per_share, line.quantity = paid.per_share, _quantity(paid.position, scale)
         verb = "paid" if paid.position < 0 else "received"
-        explanation = f"{verb} {decimal_text(abs(paid.payment), SCALE, 2)}"
-    price = decimal_text(per_share, PER_SHARE_SCALE, 2)
-    return msgspec.structs.replace(line, quantity=quantity, price=price, explanation=explanation)
+        line.explanation = f"{verb} {decimal_text(abs(paid.payment), SCALE, 2)}"
+    line.price = decimal_text(per_share, PER_SHARE_SCALE, 2)
 
 
 def text_line(line: EventLine, time_of_day: str) -> str:
@@ -187,15 +205,16 @@ def text_line(line: EventLine, time_of_day: str) -> str:
     order = ""
     is_corporate = line.what in _CORPORATE_WORDS
     if line.quantity or is_corporate:
-        order = f"{line.side:4} {line.quantity:>8} {line.symbol:8} {line.price:>10}"
+        order = f"{line.side.ljust(4)} {line.quantity.rjust(8)} {line.symbol.ljust(8)}"
+        order = f"{order} {line.price.rjust(10)}"
     elif line.symbol:
         order = f"{'':13} {line.symbol:8}"
     end = f"match {line.match_id}" if line.match_id else line.reason
-    if line.what == WORDS[_K.ADMIN_REJECTED]:
+    if line.what == _REFUSED_WORD:
         end += f" {line.explanation}"  # the wrong field
     elif is_corporate:
         end += f" {line.explanation}"
-    elif line.what == WORDS[_K.ACCOUNT_TRIPPED]:
+    elif line.what == _TRIPPED_WORD:
         end += f" {line.explanation.rpartition(': ')[2]}"  # the figures
     elif line.limit:
         end += f" {line.limit}"
@@ -203,15 +222,22 @@ def text_line(line: EventLine, time_of_day: str) -> str:
         end = f"{end} link {line.link_id}".lstrip()
     if line.dormant:
         end = f"{end} dormant".lstrip()
-    owner = f"{line.user:6} {line.account:4}"
-    return plain(f"{time_of_day} {owner} {line.what:9} {order} {end}".rstrip())
+    return plain(f"{time_of_day} {_head(line.user, line.account, line.what)} {order} {end}".rstrip())
 
 
 def row(line: EventLine) -> list[object]:
-    return [
-        inert(cell) if name in _WRITTEN else cell or ""
-        for name, cell in zip(line.__struct_fields__, msgspec.structs.astuple(line), strict=True)
-    ]
+    cells = [cell or "" for cell in msgspec.structs.astuple(line)]
+    for place in _WRITTEN:
+        cells[place] = _inert(cells[place])
+    return cells
+
+
+_inert: Final = lru_cache(maxsize=4_096)(inert)
+
+
+@lru_cache(maxsize=4_096)
+def _head(user: str, account: str, what: str) -> str:
+    return f"{user:6} {account:4} {what:9}"
 
 
 @lru_cache(maxsize=4_096)
@@ -236,3 +262,8 @@ def _price(price: int, scale: int) -> str:
 @lru_cache(maxsize=65_536)
 def _quantity(quantity: int, scale: int) -> str:
     return quantity_text(quantity, scale).replace(",", "")
+
+
+@lru_cache(maxsize=65_536)
+def _money(amount: int) -> str:
+    return decimal_text(amount, SCALE, 2)

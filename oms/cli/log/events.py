@@ -97,7 +97,7 @@ def events(
         lines = _Lines(file, directory, wanted, rescalings(folder, file.base + 1, faults))
         put = _printer(form, LineTimes(there))
         count = 0
-        for line in lines.of(day, is_all=found.is_archived):
+        for line in lines.of(day, is_all=found.is_archived, is_for_text=form is Form.TEXT):
             put(line)
             count += 1
     finally:
@@ -148,7 +148,7 @@ class _Lines:
         self.missing = 0  # how many records are missing
         self.has_day = False
 
-    def of(self, day: int, *, is_all: bool) -> Iterator[EventLine]:
+    def of(self, day: int, *, is_all: bool, is_for_text: bool) -> Iterator[EventLine]:
         """The events of a day. `is_all`: the file has no other day."""
         is_day = self.has_day = is_all
         at = self._file.base + 1
@@ -158,21 +158,23 @@ class _Lines:
             numbers = memoryview(data).cast("Q")[_SEQ_AT :: EVENT_BYTES // 8].tolist()
             self.missing += sum(map(ne, numbers, range(at, at + count)))
             ids = memoryview(data).cast("I")
+            instruments = ids[_INSTRUMENT_AT :: EVENT_BYTES // 4].tolist()
             for position, kind in enumerate(data[::EVENT_BYTES]):
                 if kind not in self._kinds or numbers[position] != at + position:
                     continue
-                if kind == _DAY_STARTED and not is_all:
-                    is_day = unpack_event(data, position * EVENT_BYTES).order_id == day
+                start = position * EVENT_BYTES
+                if kind == _DAY_STARTED:
+                    is_day = is_all or unpack_event(data, start).order_id == day
                     self.has_day = self.has_day or is_day
-                if is_day and self._is_selected(kind, ids, position * EVENT_BYTES // 4):
-                    start = position * EVENT_BYTES
-                    scale = self._scale_at(ids[start // 4 + _INSTRUMENT_AT], at + position)
-                    yield event_line(data, start, self._names, scale)
+                    if self._is_fills_only:
+                        continue
+                if is_day and (not self._ids or self._is_selected(ids, start // 4)):
+                    scale = self._scale_at(instruments[position], at + position)
+                    yield event_line(data, start, self._names, scale, is_for_text=is_for_text)
             at += count
 
-    def _is_selected(self, kind: int, ids: "memoryview[int]", start: int) -> bool:
-        is_wanted = kind != _DAY_STARTED or not self._is_fills_only
-        return is_wanted and all(ids[start + at] in numbers for at, numbers in self._ids)
+    def _is_selected(self, ids: "memoryview[int]", start: int) -> bool:
+        return all(ids[start + at] in numbers for at, numbers in self._ids)
 
     def _scale_at(self, instrument_id: int, event_seq: int) -> int:
         changes = self._rescaled.get(instrument_id)
