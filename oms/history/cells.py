@@ -5,7 +5,7 @@
 
 from collections.abc import Callable, Iterable
 from enum import Enum
-from functools import lru_cache, partial
+from functools import partial
 from itertools import repeat
 from typing import Final
 
@@ -14,7 +14,7 @@ from oms.messages import decimals
 
 Value = int | str | None
 _DIGITS: Final = 4
-_REPEATED_MAX: Final = 256  # Dates, prices and quantities repeat, so a column keeps so many texts.
+_REPEATED_MAX: Final = 4_096  # A column keeps at most so many texts.
 _STRICT: Final = "the tables have no other type there"
 
 
@@ -41,35 +41,48 @@ _OF_INTEGERS: Final[dict[Holds, Callable[[int], str]]] = {
 
 
 def formatter(
-    kinds: Iterable[Holds], escape: Callable[[str], str], digits: Iterable[int] = ()
+    kinds: Iterable[Holds],
+    escape: Callable[[str], str],
+    digits: Iterable[int] = (),
+    empty: str | None = None,
 ) -> Callable[[Iterable[Value]], list[str | None]]:
-    """Return a function that turns a row into texts, and leaves its empty values None.
+    """Return a function that turns a row into texts, with `empty` for each value that is None.
 
     `escape` is applied to every column that is not a number. That includes the words, because a
     currency code or an event name of a process also comes from outside the log's fixed lists.
     `digits` has the decimal places of each column's amounts, which are four by default.
     """
 
-    def converter(kind: Holds, places: int) -> Callable[[Value], str]:
-        if kind is Holds.NUMBER:
-            return str
+    def column(kind: Holds, places: int) -> _Texts:
         of_integer = _OF_INTEGERS.get(kind)
         if kind is Holds.AMOUNT:
             of_integer = partial(decimal_text, digits=places)
-        if of_integer is None:
-            return lambda value: escape(str(value))
 
-        @lru_cache(maxsize=_REPEATED_MAX)
-        def convert(value: Value) -> str:
+        def convert(value: int | str) -> str:
+            if of_integer is None:
+                return escape(str(value))
             assert isinstance(value, int), _STRICT
             return of_integer(value)
 
-        return convert
+        return _Texts(str if kind is Holds.NUMBER else convert, empty)
 
-    converters = list(map(converter, kinds, digits or repeat(_DIGITS), strict=False))
+    columns = list(map(column, kinds, digits or repeat(_DIGITS), strict=False))
+    return lambda row: list(map(_look_up, columns, row, strict=True))
 
-    def texts(row: Iterable[Value]) -> list[str | None]:
-        pairs = zip(converters, row, strict=True)
-        return [None if value is None else convert(value) for convert, value in pairs]
 
-    return texts
+class _Texts(dict[Value, str | None]):
+    """The texts of a column's recent values. Most values repeat, and then need no Python code."""
+
+    __slots__ = ("_convert", "_empty")
+
+    def __init__(self, convert: Callable[[int | str], str], empty: str | None) -> None:
+        self._convert, self._empty = convert, empty
+
+    def __missing__(self, value: Value) -> str | None:
+        if len(self) >= _REPEATED_MAX:
+            self.clear()
+        text = self[value] = self._empty if value is None else self._convert(value)
+        return text
+
+
+_look_up: Final = _Texts.__getitem__

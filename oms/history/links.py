@@ -21,7 +21,7 @@ _FROM: Final = f"{_ROWS} >= ? ORDER BY first_seq LIMIT ?"
 
 def add_functions(db: sqlite3.Connection) -> None:
     """Define link_id(standing, order_id) and link_role(standing) for queries."""
-    db.create_function("link_id", 2, _link_id, deterministic=True)
+    db.create_function("link_id", 2, link_id_of, deterministic=True)
     db.create_function("link_role", 1, lambda standing: _link(standing).role, deterministic=True)
 
 
@@ -32,8 +32,8 @@ def orders_of_link(db: sqlite3.Connection, first_seq: int) -> list[int]:
         return [first_seq]
     rows = db.execute(_FROM, (first_seq, LINK_ORDERS_MAX)).fetchall()
     before = db.execute(_BEFORE, (first_seq, own.place)).fetchall()
-    if link_id := _link_id(*rows[0][1:]):  # Some of its orders can be missing after a gap.
-        return [seq for seq, *order in (*reversed(before), *rows) if _link_id(*order) == link_id]
+    if link_id := link_id_of(*rows[0][1:]):  # Some of its orders can be missing after a gap.
+        return [seq for seq, *order in (*reversed(before), *rows) if link_id_of(*order) == link_id]
     places = dict(enumerate([*reversed(before), *rows], own.place - len(before)))
     return [
         seq
@@ -42,7 +42,7 @@ def orders_of_link(db: sqlite3.Connection, first_seq: int) -> list[int]:
     ]
 
 
-def _link_id(standing: bytes | None, order_id: int) -> int | None:
+def link_id_of(standing: bytes | None, order_id: int) -> int | None:
     """The stored ID is relative to the order's own (standings.py). A rejected link has none."""
     link = _link(standing)
     return (link.link_id + order_id if link.bits else 0) or None

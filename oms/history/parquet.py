@@ -6,6 +6,7 @@ This module requires the optional package pyarrow, so it is imported only when i
 import contextlib
 from collections.abc import Callable, Iterator, Sequence
 from datetime import date
+from functools import lru_cache
 from typing import BinaryIO, Final
 
 import pyarrow as pa
@@ -43,6 +44,7 @@ def column_of(kind: Holds, values: Sequence[Value]) -> pa.Array:
     return pa.array(values, TYPES[kind])
 
 
+@lru_cache(maxsize=1_024)
 def date_of(value: Value) -> date | None:
     """The engine accepts any rising number as a trading date. One that is no date is empty."""
     try:

@@ -106,10 +106,6 @@ def trades(search: Search) -> Found:
     return search.rows(key for batch in batches for (key,) in search.run(_TRADES, keys=batch))
 
 
-def orders(search: Search) -> Found:
-    return search.rows(order_keys(search))
-
-
 def order_keys(search: Search) -> Iterator[int]:
     """The orders that were open or changed in the selected days. A key can be repeated."""
     return chain(_earlier_orders(search), _keys(search, "order", "first_seq"))

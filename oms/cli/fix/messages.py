@@ -6,6 +6,7 @@ its commands, so they lack fields that the venue does not use. Pure, but for the
 that read events.
 """
 
+import re
 from collections.abc import Callable, Iterator
 from itertools import pairwise
 from typing import Final, NamedTuple
@@ -30,11 +31,12 @@ from oms.messages.event_records import pick
 from oms.messages.party_fields import read_parties
 from oms.messages.record_fields import CommandText, Value
 from oms.messages.views import SessionView
-from oms.wire.fix import Field, encode, parse
+from oms.wire.fix import Field, encode
 from oms.wire.fix_values import write_decimal, write_time
 
 SPOKEN: Final = VERSIONS  # by FIX 8
 TIME_DIGITS: Final = 3  # if none are agreed
+_PLAIN_FIELD: Final = re.compile(rb"([^=]++)=([^\x01]*+)\x01")  # A report has no data field.
 _HEADER_FIELDS: Final = 7  # These are the tags 8, 9, 35, 34, 49, 52 and 56.
 _NUMBER_TIME: Final = pick("out_seq", "timestamp_ns")
 _ANSWERS_TO_LOGONS: Final = frozenset((EventKind.SESSION_LOGGED_IN, EventKind.LOGON_REJECTED))
@@ -180,8 +182,8 @@ class Speaker:
     def _report(self, begin_string: bytes, data: bytes, offset: int, time_ns: int) -> Message | None:
         """Like the gateway, prefer the compiled writer, which accepts only ordinary reports."""
         writer = None if is_carried(data, offset) else self._plain[begin_string].at(time_ns)
-        if writer and (plain := writer.write(data, offset, time_ns)) and (fields := parse(plain)):
-            return b"8", fields[_HEADER_FIELDS:-1]
+        if writer and (plain := writer.write(data, offset, time_ns)):
+            return b"8", _PLAIN_FIELD.findall(plain)[_HEADER_FIELDS:-1]
         return message_of(self._reporters[begin_string], data, offset)
 
     def _logon_answer(

@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from datetime import datetime
 from itertools import islice
 from pathlib import Path
-from typing import BinaryIO, Final, TextIO
+from typing import BinaryIO, Final, TextIO, cast
 
 import msgspec
 
@@ -36,10 +36,16 @@ Rows = Iterator[tuple[Value, ...]]
 
 
 def _write_csv(file: TextIO, asked: Report, found: Rows) -> None:
-    texts = formatter(asked.columns.values(), inert, asked.decimals)
-    rows = csv.writer(file, lineterminator="\n")
+    texts = formatter(asked.columns.values(), inert, asked.decimals, empty="")
+    rows, commas = csv.writer(file, lineterminator="\n"), len(asked.columns) - 1
     rows.writerow(asked.columns)
-    rows.writerows(map(texts, found))
+    for cells in map(texts, found):
+        line = ",".join(cast("list[str]", cells))
+        # The csv module is slow, and only quotes need it. `inert` has escaped all line breaks.
+        if line and line.count(",") == commas and '"' not in line:
+            file.write(f"{line}\n")
+        else:
+            rows.writerow(cells)
 
 
 def _write_json(file: TextIO, asked: Report, found: Rows) -> None:
