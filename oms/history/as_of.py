@@ -11,12 +11,19 @@ _NEXT_CHANGE: Final = """(
   SELECT min(changed_day) FROM former_order_rows
   WHERE first_seq = j.value AND changed_day > :last_day
 )"""
-# The rows that the orders `:keys` had at the end of the day `:last_day`.
+# SQLite evaluates this condition once. It is usually false, and then saves two searches per order.
+_MAY_HAVE_CHANGED: Final = """EXISTS (
+  SELECT 1 FROM former_order_rows
+  WHERE first_seq BETWEEN json_extract(:keys, '$[0]') AND json_extract(:keys, '$[#-1]')
+)"""
+# The rows that the orders `:keys` had at the end of the day `:last_day`. The keys must ascend.
 ORDER_ROWS: Final = f"""(
   SELECT p.* FROM json_each(:keys) AS j
     CROSS JOIN former_order_rows AS p ON p.first_seq = j.value AND p.changed_day = {_NEXT_CHANGE}
+  WHERE {_MAY_HAVE_CHANGED}
   UNION ALL SELECT p.*, NULL FROM json_each(:keys) AS j
-    CROSS JOIN order_rows AS p ON p.first_seq = j.value WHERE {_NEXT_CHANGE} IS NULL
+    CROSS JOIN order_rows AS p ON p.first_seq = j.value
+  WHERE NOT {_MAY_HAVE_CHANGED} OR {_NEXT_CHANGE} IS NULL
 )"""
 # The first event of the entry with the order's last event up to `:last_seq`. A row of ORDER_ROWS
 # can have a later last event if that has only restated the order for a new day.

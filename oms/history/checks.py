@@ -9,7 +9,7 @@ import msgspec
 
 from oms.history import links, payments
 from oms.history.splits import totals_of_split_orders
-from oms.history.store import sum_of_rows
+from oms.history.store import sum_of_row
 from oms.messages.corporate_actions import payment_for
 from oms.messages.decimals import SCALE
 
@@ -54,12 +54,14 @@ CHECKS: Final = {
     """,
     "each day's opening balances plus its movements equal its closing balances": f"""
       SELECT {_WHOSE} FROM (
-        SELECT trading_date, account_id, currency_id, instrument_id,
-          closing_e4 - opening_e4 AS amount_e4 FROM holdings
-        UNION ALL SELECT iif(trading_date IN (SELECT trading_date FROM balances), trading_date, 0),
-          account_id, currency_id, instrument_id, -amount_e4 FROM movements
-      ) {_NAMED} GROUP BY trading_date, account_id, currency_id, instrument_id
-      HAVING sum(amount_e4) <> 0
+        SELECT * FROM (
+          SELECT trading_date, account_id, currency_id, instrument_id,
+            closing_e4 - opening_e4 AS amount_e4 FROM holdings
+          UNION ALL
+          SELECT iif(trading_date IN (SELECT trading_date FROM balances), trading_date, 0),
+            account_id, currency_id, instrument_id, -amount_e4 FROM movements
+        ) GROUP BY account_id, instrument_id, currency_id, trading_date HAVING sum(amount_e4) <> 0
+      ) {_NAMED} ORDER BY trading_date, account_id, currency_id, instrument_id
     """,
     "each balance equals the previous balance plus the movement": """
       SELECT 'log index ' || log_index FROM (
@@ -102,18 +104,30 @@ CHECKS: Final = {
       WHERE (o.filled_e4, o.value_e4, o.fee_e4)
         <> (coalesce(s.filled, e.filled, 0), coalesce(e.value, 0), coalesce(e.fee, 0))
     """,
+    # These are the sums of the view `order_events`. An entry and a cancel that the order's own row
+    # represents are added last, because sorting them would take most of the time.
     "each order's history has its entry, fills and cancels exactly once": f"""
       {_SPLIT_TOTALS}
-      SELECT 'order ' || o.order_id FROM {_COMPLETE_ORDERS} AS o
+      SELECT 'order ' || o.order_id FROM order_rows AS o CROSS JOIN kinds AS k USING (kind)
       LEFT JOIN (
         SELECT first_seq, sum(what IN ('ACCEPTED', 'REJECTED')) AS entries,
           sum(iif(what = 'EXECUTED', quantity_e4, 0)) AS filled,
           sum(iif(what IN ('CANCELED', 'REJECTED'), quantity_e4, 0)) AS canceled
-        FROM order_events GROUP BY first_seq
+        FROM (
+          SELECT first_seq, what, quantity_e4 FROM event_rows
+          UNION ALL SELECT f.first_seq, 'EXECUTED', f.quantity_e4
+          FROM fill_rows AS f CROSS JOIN kinds USING (kind) CROSS JOIN order_rows AS o
+            ON o.first_seq = f.first_seq AND o.account_id = f.account_id
+            AND f.event_seq BETWEEN o.first_seq AND o.last_seq
+        ) GROUP BY first_seq
       ) AS v USING (first_seq) LEFT JOIN split AS s USING (first_seq)
-      WHERE (v.entries, coalesce(s.filled, v.filled)) IS NOT (1, o.filled_e4)
-        OR o.canceled_e4 <> coalesce(s.canceled, v.canceled)
-          AND o.canceled_e4 <> v.canceled  -- Releases up to 0.28.0 stored it without conversion.
+      WHERE (
+        (k.has_entry <> 0) + coalesce(v.entries, 0) <> 1
+        OR o.filled_e4 <> coalesce(s.filled, v.filled, 0)
+        OR o.canceled_e4 <> coalesce(v.canceled, 0) + iif(k.has_end, o.canceled_e4, 0)
+          -- Releases up to 0.28.0 stored the quantity without the conversion of a split.
+          AND o.canceled_e4 IS NOT s.canceled
+      ) AND o.first_seq NOT IN (SELECT first_seq FROM gap_orders)
     """,
     # A split converts only open orders, so this adds up events, which keep their units. A fill
     # of one leg and the cancel that it causes in the other leg have the same units.
@@ -122,7 +136,8 @@ CHECKS: Final = {
         SELECT kind, standing FROM kinds WHERE status <> '' AND link_role(standing) = 'LEG'
       ), legs AS MATERIALIZED (
         SELECT first_seq, open_e4, link_id(standing, order_id) AS link
-        FROM order_rows JOIN leg_kinds USING (kind) WHERE order_id > 0
+        FROM order_rows JOIN leg_kinds USING (kind)
+        WHERE order_id > 0 AND EXISTS (SELECT 1 FROM leg_kinds)
       )
       SELECT 'link ' || link FROM (
         SELECT link, sum(iif(what = 'EXECUTED', quantity_e4, 0)) AS filled,
@@ -131,7 +146,9 @@ CHECKS: Final = {
             legs.open_e4 + sum(iif(what IN ('EXECUTED', 'CANCELED'), quantity_e4, 0)),
             max(iif(what IN ('ACCEPTED', 'GAP'), quantity_e4, 0))
           ) AS size
-        FROM legs JOIN order_events USING (first_seq) GROUP BY first_seq
+        FROM legs CROSS JOIN (
+          SELECT * FROM order_events WHERE first_seq IN (SELECT first_seq FROM legs)
+        ) USING (first_seq) GROUP BY first_seq
       ) GROUP BY link HAVING sum(filled) > max(size)
     """,
 }
@@ -141,13 +158,13 @@ def damaged(db: sqlite3.Connection) -> list[str]:
     # The import is late, so that a report without a log does not load the engine.
     from oms.history.engine_state import stored_engine  # noqa: PLC0415
 
+    db.create_function("sum_of_row", -1, sum_of_row, deterministic=True)
     found = []
     for (name,) in db.execute("SELECT name FROM sqlite_schema WHERE type = 'table'").fetchall():
         try:
             is_right = db.execute(f"PRAGMA integrity_check({name})").fetchone()[0] == "ok"
             for (written,) in db.execute("SELECT sum FROM sums WHERE name = ?", (name,)).fetchall():
-                rows = db.execute(f"SELECT * FROM {name}")
-                is_right = is_right and written == sum_of_rows(rows)
+                is_right = is_right and written == _checksum(db, name)
             if name == "state_rows":
                 stored_engine(db)
         except (sqlite3.DatabaseError, ValueError):
@@ -155,6 +172,14 @@ def damaged(db: sqlite3.Connection) -> list[str]:
         if not is_right:
             found.append(name)
     return found
+
+
+def _checksum(db: sqlite3.Connection, table: str) -> int:
+    """SQLite passes a row to a function in half the time that it takes to fetch the row."""
+    columns = db.execute(f"SELECT * FROM {table} LIMIT 0").description
+    names = ", ".join('"{}"'.format(name.replace('"', '""')) for name, *_ in columns)
+    query = f"SELECT coalesce(sum(sum_of_row({names})), 0) FROM {table} NOT INDEXED"
+    return int(db.execute(query).fetchone()[0])
 
 
 def faults(db: sqlite3.Connection, check: str, most: int) -> list[str]:

@@ -4,9 +4,10 @@ This module requires the optional package pyarrow, so it is imported only when i
 """
 
 import contextlib
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from datetime import date
 from functools import lru_cache
+from itertools import batched
 from typing import BinaryIO, Final
 
 import pyarrow as pa
@@ -19,6 +20,7 @@ from oms.messages.decimals import SCALE
 
 _PRECISION: Final = 19  # The digits of a 64-bit integer.
 _WIDE_PRECISION: Final = 38  # Money that is valued by contract terms can exceed 64 bits.
+_PART_ROWS: Final = 2_048
 TYPES: Final = {
     Holds.WORD: pa.string(),
     Holds.TEXT: pa.string(),
@@ -31,7 +33,22 @@ TYPES: Final = {
 _RISING: Final = frozenset((Holds.DATE, Holds.TIME, Holds.NUMBER))
 
 
-def column_of(kind: Holds, values: Sequence[Value]) -> pa.Array:
+def columns_of(kinds: Collection[Holds], rows: Iterator[tuple[Value, ...]]) -> list[pa.Array]:
+    """Convert rows in parts that fit the processor's cache. The result is empty without rows."""
+    parts = [
+        list(map(_column_of, kinds, zip(*part, strict=True), strict=True))
+        for part in batched(rows, _PART_ROWS, strict=False)
+    ]
+    return list(map(_joined, zip(*parts, strict=True)))
+
+
+def _joined(parts: Sequence[pa.Array]) -> pa.Array:
+    if len({part.type for part in parts}) > 1:  # Only some of the amounts exceed 64 bits.
+        parts = [part.view(pa.decimal128(_WIDE_PRECISION, 0)) for part in parts]
+    return pa.concat_arrays(parts)
+
+
+def _column_of(kind: Holds, values: Sequence[Value]) -> pa.Array:
     """Convert the values that a report's query returns."""
     if kind is Holds.AMOUNT:  # decimal128 has the same bytes as whole numbers of 0.0001
         try:

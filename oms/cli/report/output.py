@@ -128,11 +128,11 @@ def require_pyarrow() -> None:
 
 def _write_parquet(file: TextIO, asked: Report, found: Rows) -> None:
     require_pyarrow()
-    from oms.history.parquet import column_of, parquet_writer
+    from oms.history.parquet import columns_of, parquet_writer
 
     with parquet_writer(file.buffer, asked) as write:
-        while rows := list(islice(found, ROWS_AT_ONCE)):
-            write(list(map(column_of, asked.columns.values(), zip(*rows, strict=True))))
+        while columns := columns_of(asked.columns.values(), islice(found, ROWS_AT_ONCE)):
+            write(columns)
 
 
 FORMS: Final = {
