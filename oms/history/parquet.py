@@ -4,15 +4,15 @@ This module requires the optional package pyarrow, so it is imported only when i
 """
 
 import contextlib
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator
 from datetime import date
 from functools import lru_cache
-from itertools import batched
 from typing import BinaryIO, Final
 
 import pyarrow as pa
 from pyarrow.parquet import ParquetWriter
 
+from oms.history.arrow_buffers import Column, add_rows
 from oms.history.cells import Holds, Value
 from oms.history.contract_values import CONTRACT_DECIMALS
 from oms.history.reports import Report
@@ -20,7 +20,6 @@ from oms.messages.decimals import SCALE
 
 _PRECISION: Final = 19  # The digits of a 64-bit integer.
 _WIDE_PRECISION: Final = 38  # Money that is valued by contract terms can exceed 64 bits.
-_PART_ROWS: Final = 2_048
 TYPES: Final = {
     Holds.WORD: pa.string(),
     Holds.TEXT: pa.string(),
@@ -29,39 +28,32 @@ TYPES: Final = {
     Holds.TIME: pa.timestamp("ns", "UTC"),
     Holds.DATE: pa.date32(),
 }
+_LAYOUTS: Final = {
+    Holds.WORD: "string", Holds.TEXT: "string", Holds.NUMBER: "int64", Holds.AMOUNT: "decimal128",
+    Holds.TIME: "int64", Holds.DATE: "int32",
+}  # fmt: skip
 # Readers can skip row groups by the statistics of these columns. The others fit a dictionary.
 _RISING: Final = frozenset((Holds.DATE, Holds.TIME, Holds.NUMBER))
 
 
-def columns_of(kinds: Collection[Holds], rows: Iterator[tuple[Value, ...]]) -> list[pa.Array]:
-    """Convert rows in parts that fit the processor's cache. The result is empty without rows."""
-    parts = [
-        list(map(_column_of, kinds, zip(*part, strict=True), strict=True))
-        for part in batched(rows, _PART_ROWS, strict=False)
-    ]
-    return list(map(_joined, zip(*parts, strict=True)))
+def columns_of(kinds: Collection[Holds], rows: Iterable[tuple[Value, ...]]) -> list[pa.Array]:
+    """Convert the rows of a report. The result is empty if there are none."""
+    columns = [Column(_LAYOUTS[kind], _days_of if kind is Holds.DATE else None) for kind in kinds]
+    add_rows(columns, rows)
+    return list(map(_array_of, kinds, columns, strict=True)) if columns[0].length else []
 
 
-def _joined(parts: Sequence[pa.Array]) -> pa.Array:
-    if len({part.type for part in parts}) > 1:  # Only some of the amounts exceed 64 bits.
-        parts = [part.view(pa.decimal128(_WIDE_PRECISION, 0)) for part in parts]
-    return pa.concat_arrays(parts)
-
-
-def _column_of(kind: Holds, values: Sequence[Value]) -> pa.Array:
-    """Convert the values that a report's query returns."""
-    if kind is Holds.AMOUNT:  # decimal128 has the same bytes as whole numbers of 0.0001
-        try:
-            whole = pa.array(values, pa.int64()).cast(pa.decimal128(_PRECISION, 0))
-        except OverflowError:
-            return pa.array(values, pa.decimal128(_WIDE_PRECISION, 0))
-        return pa.Array.from_buffers(TYPES[kind], len(values), whole.buffers())
-    if kind is Holds.DATE:
-        return pa.array(map(date_of, values), TYPES[kind])
-    return pa.array(values, TYPES[kind])
+def _array_of(kind: Holds, column: Column) -> pa.Array:
+    stored = pa.decimal128(_WIDE_PRECISION, 0) if column.exceeds_64_bits else TYPES[kind]
+    return pa.Array.from_buffers(stored, column.length, list(map(pa.py_buffer, column.buffers())))
 
 
 @lru_cache(maxsize=1_024)
+def _days_of(value: Value) -> int | None:
+    day = date_of(value)
+    return None if day is None else (day - date(1970, 1, 1)).days
+
+
 def date_of(value: Value) -> date | None:
     """The engine accepts any rising number as a trading date. One that is no date is empty."""
     try:
