@@ -30,9 +30,7 @@ WITH split AS MATERIALIZED (
 )
 """
 # The events of an order that was open during a gap cannot add up to its totals.
-_COMPLETE_ORDERS: Final = """(
-  SELECT * FROM orders WHERE first_seq NOT IN (SELECT first_seq FROM gap_orders)
-)"""
+_IS_COMPLETE: Final = "o.first_seq NOT IN (SELECT first_seq FROM gap_orders)"
 
 AS_WRITTEN: Final = "every table is intact"
 CHECKS: Final = {
@@ -96,13 +94,14 @@ CHECKS: Final = {
     """,
     "each order's fills add up to its filled quantity, value and fees": f"""
       {_SPLIT_TOTALS}
-      SELECT 'order ' || o.order_id FROM {_COMPLETE_ORDERS} AS o
+      SELECT 'order ' || o.order_id FROM order_rows AS o
       LEFT JOIN (
         SELECT first_seq, sum(quantity_e4) AS filled, sum(value_e4) AS value, sum(fee_e4) AS fee
         FROM executions GROUP BY first_seq
       ) AS e USING (first_seq) LEFT JOIN split AS s USING (first_seq)
       WHERE (o.filled_e4, o.value_e4, o.fee_e4)
         <> (coalesce(s.filled, e.filled, 0), coalesce(e.value, 0), coalesce(e.fee, 0))
+        AND {_IS_COMPLETE}
     """,
     # These are the sums of the view `order_events`. An entry and a cancel that the order's own row
     # represents are added last, because sorting them would take most of the time.
@@ -127,7 +126,7 @@ CHECKS: Final = {
         OR o.canceled_e4 <> coalesce(v.canceled, 0) + iif(k.has_end, o.canceled_e4, 0)
           -- Releases up to 0.28.0 stored the quantity without the conversion of a split.
           AND o.canceled_e4 IS NOT s.canceled
-      ) AND o.first_seq NOT IN (SELECT first_seq FROM gap_orders)
+      ) AND {_IS_COMPLETE}
     """,
     # A split converts only open orders, so this adds up events, which keep their units. A fill
     # of one leg and the cancel that it causes in the other leg have the same units.

@@ -14,6 +14,8 @@ from oms.history import as_of
 from oms.history.links import link_id_of
 from oms.history.positions import Found, Search, order_keys
 
+_Row = tuple[Any, ...]  # type: ignore[explicit-any]  # The values of sqlite3 have no types.
+
 _ROWS_KEPT: Final = 16_384  # Each lookup remembers so many results.
 _KIND: Final = f"""
 SELECT side, ord_type, time_in_force, status, reason, ord_type LIKE 'TRAILING%',
@@ -38,7 +40,7 @@ def read(search: Search) -> Found:
         for (
             first_seq, kind, account_id, session_id, instrument_id, date, entered, changed, price,
             ordered, filled, canceled, open_e4, busted, average, value, fee, order_id, name,
-        ) in sorted(search.run(search.query, keys=batch)):  # fmt: skip
+        ) in _sorted_rows(search, batch):  # fmt: skip
             (
                 side, ord_type, time_in_force, status, reason, is_trailing, stop_price, shown,
                 entry_stop_price, standing, link_role, trigger, capacity, parties,
@@ -55,7 +57,13 @@ def read(search: Search) -> Found:
             )  # fmt: skip
 
 
-def _lookup(  # type: ignore[explicit-any]  # The rows of sqlite3 have no types.
-    search: Search, query: str
-) -> Callable[[int], Any]:
+def _sorted_rows(search: Search, keys: str) -> list[_Row]:
+    """SQLite passes a row to a function in half the time that it takes to fetch the row."""
+    rows: list[_Row] = []
+    search.db.create_function("take_row", -1, lambda *row: rows.append(row))
+    search.run(search.query, keys=keys).fetchall()
+    return sorted(rows)
+
+
+def _lookup(search: Search, query: str) -> Callable[[int], _Row]:
     return lru_cache(_ROWS_KEPT)(lambda number: search.run(query, id=number).fetchone())

@@ -8,7 +8,7 @@ never shown. Only for display: the engine reads the layouts itself.
 import struct
 from collections import Counter
 from collections.abc import Callable
-from functools import cache
+from functools import cache, lru_cache
 from itertools import compress
 from typing import Any, Final, NamedTuple
 
@@ -21,8 +21,8 @@ from oms.messages.enums import CommandKind, LaterKind, NameRole, Protocol
 from oms.messages.reasons import RejectReason
 
 Value = int | str
-# A converter takes a number other than 0, or bytes. It returns None to omit the field.
-_Converter = Callable[[Any], Value | None]  # type: ignore[explicit-any]  # `struct` has no types.
+# A converter takes a number other than 0, or bytes. It returns "" to omit the field.
+_Converter = Callable[[Any], Value]  # type: ignore[explicit-any]  # `struct` has no types.
 
 _WORDS: Final = {
     "side": words.SIDES,
@@ -36,7 +36,7 @@ _WORDS: Final = {
 _CHARACTERS: Final = frozenset({"display", "capacity", "iso", "cross_type", "msg_type"})
 _HIDDEN: Final = frozenset({"salt", "key_hash", "verifier"})
 _UNSAID: Final = frozenset({"kind", "row_count"})
-_PRINTABLE: Final = range(0x21, 0x7F)
+_PRINTABLE: Final = {code: chr(code) for code in range(0x21, 0x7F)}
 
 
 class CommandText(msgspec.Struct, frozen=True, gc=False):
@@ -84,60 +84,51 @@ def command_fields(record: bytes) -> CommandText:
     reader = _reader_of(record[0])
     if reader is None:
         return CommandText(_kind_name(record[0]), {"bytes": record.hex()})
-    name, keys, layout, converters = reader
+    name, layout, shown_as = reader
     values = layout.unpack(record)
-    fields = dict(compress(zip(keys, values, strict=False), values))
-    for key, convert in converters:
-        if key in fields:
-            if (text := convert(fields[key])) is None:
-                del fields[key]
-            else:
-                fields[key] = text
+    fields = {
+        key: text
+        for (key, convert), value in compress(zip(shown_as, values, strict=False), values)
+        if (text := value if convert is None else convert(value))
+    }
     if "trail" in fields and (percent := trails.percent_of(fields["trail"])):
         fields = dict(
             ("trail_percent", percent) if item[0] == "trail" else item for item in fields.items()
         )
-    if len(values) > len(keys) and (rows := _rows(values[len(keys) :])):
+    if len(values) > len(shown_as) and (rows := _rows(values[len(shown_as) :])):
         fields["rows"] = rows
     return CommandText(name, fields)
 
 
 class _Reader(NamedTuple):
-    """How one kind of command is shown. A tick table's rows follow the values that have keys."""
+    """How one kind of command is shown."""
 
     name: str
-    keys: tuple[str, ...]
     layout: struct.Struct
-    converters: tuple[tuple[str, _Converter], ...]  # Other fields are shown as numbers.
+    # Each value has a key, and a converter unless it is shown as a number. Tick rows follow them.
+    shown_as: tuple[tuple[str, _Converter | None], ...]
 
 
 @cache
 def _reader_of(kind: int) -> _Reader | None:
     if kind not in r.LAYOUTS:
         return None
-    codes = {key: code for key, (_, code) in r.LAYOUTS[kind].items() if key != "rows"}
-    converters = tuple(
-        (key, convert) for key, code in codes.items() if (convert := _converter(key, code))
-    )
-    return _Reader(_kind_name(kind), tuple(codes), r.pick(kind), converters)
+    codes = {key: code for key, (_, code) in r.LAYOUTS[kind].items() if key not in _UNSAID}
+    shown_as = ((key, _converter(key, code)) for key, code in codes.items() if key != "rows")
+    return _Reader(_kind_name(kind), r.pick(kind, *codes), tuple(shown_as))
 
 
 def _converter(key: str, code: str) -> _Converter | None:
     """`code` is the field's format in `struct`."""
     is_text = code.endswith("s")
-    if key in _UNSAID:
-        return lambda _: None
     if key in _HIDDEN:
-        return lambda value: None if is_text and not words.text(value) else "(hidden)"
+        return lambda value: "" if is_text and not words.text(value) else "(hidden)"
     if is_text:
-        return lambda value: words.text(value) or None
-    if key in _CHARACTERS:
-        return lambda value: chr(value) if value in _PRINTABLE else value
+        return words.text
     if key == "cluster_id":
         return "{:016x}".format
-    if known := _WORDS.get(key):
-        return lambda value: known.get(value, value)
-    return None
+    known = _PRINTABLE if key in _CHARACTERS else _WORDS.get(key)
+    return None if known is None else lru_cache(256)(lambda value: known.get(value, value))
 
 
 def _rows(values: tuple[int, ...]) -> str:

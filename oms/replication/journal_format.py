@@ -197,6 +197,17 @@ def later_proof_of_sync(data: bytes, offset: int) -> int:
     return highest
 
 
+def trailing_bytes(data: bytes, offset: int) -> int:
+    """The number of bytes from `offset` up to the last one that is not zero.
+
+    Most of an open segment is unused. Comparing it in blocks is much faster than `rstrip`.
+    """
+    zeros, end = bytes(1 << 16), len(data)
+    while end - len(zeros) >= offset and data.endswith(zeros, 0, end):
+        end -= len(zeros)
+    return len(data[offset:end].rstrip(b"\0"))
+
+
 def unpack_mark(data: bytes, cluster_id: int) -> int:
     """The synced_records of a mark; 0 when it proves nothing (torn, absent or another's)."""
     if len(data) < MARK_HEAD.size + MARK_BODY.size:

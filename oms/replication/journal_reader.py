@@ -108,7 +108,7 @@ class JournalReader:
         """Bytes after the last whole record that no sync covers: being written, or torn."""
         if not self._found.spans:
             return 0
-        return max(0, len(self._data.rstrip(b"\0")) - self._found.span.end)
+        return fmt.trailing_bytes(self._data, self._found.span.end)
 
     def entries(self, from_index: int = 1, to_index: int | None = None) -> Iterator[JournalEntry]:
         """Entries of a range, both ends included, as far as there are any.

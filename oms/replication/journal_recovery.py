@@ -254,7 +254,7 @@ def _read_full_segment(found: Recovered, folder: Path, cluster_id: int) -> None:
             raise found.damaged(f"segment {span.number} does not follow from those before it")
         return
     found.walk(data)
-    if len(data.rstrip(b"\0")) > span.end:
+    if fmt.trailing_bytes(data, span.end):
         raise found.damaged(
             f"segment {span.number} does not join segment {span.number + 1}: the record "
             f"at offset {span.end} is damaged"
@@ -273,7 +273,7 @@ def check_end(found: Recovered, data: bytes, synced: int) -> bool:
     """
     end = found.span.end
     synced = max(synced, fmt.later_proof_of_sync(data, end))
-    is_torn = len(data.rstrip(b"\0")) > end
+    is_torn = fmt.trailing_bytes(data, end) > 0
     if synced > found.records:
         why = f"is damaged, although {synced} records had been synced"
     elif is_torn and has_wrong_bit(data, end, found.chain):
@@ -289,7 +289,7 @@ def _cut_torn_tail(found: Recovered, folder: Path, data: bytes, synced: int) -> 
         end = found.span.end
         fd = os.open(segment_path(folder, found.span.number), os.O_WRONLY | os.O_CLOEXEC)
         try:
-            os.pwrite(fd, bytes(len(data.rstrip(b"\0")) - end), end)
+            os.pwrite(fd, bytes(fmt.trailing_bytes(data, end)), end)
             os.fsync(fd)
         finally:
             os.close(fd)

@@ -57,11 +57,13 @@ def meaning(tag: str, value: str) -> str:
     return ", ".join(known[part] for part in value.split(" ") if part in known)
 
 
-def line_text(line: MessageLine, times: LineTimes, place: str = "") -> str:
-    fields = [
-        f"{field.tag} {field.name}={field.value}{f' ({field.meaning})' if field.meaning else ''}"
-        for field in line.fields
-    ]
+def field_text(field: FieldLine) -> str:
+    text = f"{field.tag} {field.name}={field.value}"
+    return f"{text} ({field.meaning})" if field.meaning else text
+
+
+def line_text(line: MessageLine, fields: list[str], times: LineTimes, place: str = "") -> str:
+    """`fields` has the `field_text` of each field to print. `line.fields` is not used."""
     way = "in " if line.by == "client" else "out"
     head = f"{times.text(line.time)} {place}{way} {line.number:>5} {line.name or line.type}"
     return plain(f"{head}: {', '.join(fields)}" if fields else head)

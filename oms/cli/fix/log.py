@@ -1,7 +1,6 @@
 """`oms fix log`: prints a FIX session's messages of a day from a node's events and log."""
 
 import sys
-from collections.abc import Callable
 from datetime import UTC, tzinfo
 from functools import cache, lru_cache
 from itertools import starmap
@@ -14,7 +13,7 @@ import typer
 from oms.admin.suggestions import there_are
 from oms.cli.dates import trading_date
 from oms.cli.fix.day import Day
-from oms.cli.fix.lines import FieldLine, Form, MessageLine, line_text, meaning, print_raw
+from oms.cli.fix.lines import FieldLine, Form, MessageLine, field_text, line_text, meaning, print_raw
 from oms.cli.fix.messages import SPOKEN, TIME_DIGITS, FixMessage, Logons, Parties, names_of_tags
 from oms.cli.fix.wire import print_wire_log
 from oms.cli.line_times import LineTimes, venue_zone
@@ -222,32 +221,35 @@ class _Printer:
         if self._form is Form.RAW or self._form is Form.SOH:
             print_raw(self._parties.encode(message), self._form)
             return
-        line = self._line(message)
+        names, kind = _names_of(message.begin_string), message.msg_type.decode("latin-1")
         is_json = self._form is Form.JSON
-        text = self._encode(line).decode() if is_json else line_text(line, self._times)
-        sys.stdout.write(f"{text}\n")
-
-    def _line(self, message: FixMessage) -> MessageLine:
-        kind = message.msg_type.decode("latin-1")
-        field_line, names_of_messages = _vocabulary(message.begin_string)
-        return MessageLine(
+        line = MessageLine(
             utc_text(message.time_ns),
             "client" if message.by_client else "venue",
             message.number,
             kind,
-            names_of_messages.get(kind, ""),
-            list(starmap(field_line, message.body)),
+            names.of_messages.get(kind, ""),
+            list(starmap(names.field_line, message.body)) if is_json else [],
         )
+        if is_json:
+            text = self._encode(line).decode()
+        else:
+            text = line_text(line, list(starmap(names.field_text, message.body)), self._times)
+        sys.stdout.write(f"{text}\n")
 
 
-@cache
-def _vocabulary(begin_string: bytes) -> tuple[Callable[[bytes, bytes], FieldLine], dict[str, str]]:
-    """Return the function that describes a version's fields, and the names of its messages."""
-    names_of_fields, names_of_messages = names_of_tags(SPOKEN[begin_string])
+class _Names:
+    """Describes the fields of one FIX version. Most fields repeat, so the results are cached."""
 
-    @lru_cache(maxsize=_REPEATED_FIELDS_MAX)
-    def field_line(tag: bytes, value: bytes) -> FieldLine:
-        key, text = tag.decode(), value.decode("latin-1")
-        return FieldLine(int(tag), names_of_fields.get(key, ""), text, meaning(key, text))
+    def __init__(self, begin_string: bytes) -> None:
+        self._of_fields, self.of_messages = names_of_tags(SPOKEN[begin_string])
+        cached = lru_cache(maxsize=_REPEATED_FIELDS_MAX)
+        self.field_line = cached(self._describe)
+        self.field_text = cached(lambda *field: field_text(self._describe(*field)))
 
-    return field_line, names_of_messages
+    def _describe(self, raw_tag: bytes, raw_value: bytes) -> FieldLine:
+        tag, value = raw_tag.decode(), raw_value.decode("latin-1")
+        return FieldLine(int(tag), self._of_fields.get(tag, ""), value, meaning(tag, value))
+
+
+_names_of: Final = cache(_Names)

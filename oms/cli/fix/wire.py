@@ -6,7 +6,7 @@ from typing import Final
 
 import msgspec
 
-from oms.cli.fix.lines import FieldLine, Form, MessageLine, line_text, meaning, print_raw
+from oms.cli.fix.lines import FieldLine, Form, MessageLine, field_text, line_text, meaning, print_raw
 from oms.cli.fix.messages import SPOKEN, names_of_tags
 from oms.cli.line_times import LineTimes, venue_zone
 from oms.config.fix_file import has_wire_log, read_fix_settings
@@ -111,8 +111,8 @@ def _print(entry: Entry, names: _Names, form: Form, times: LineTimes) -> None:
         print(msgspec.json.encode(names.line(entry) if entry.is_message else event).decode())
     elif entry.event in {"in", "out"}:
         line = names.line(entry)
-        body = [field for field in line.fields if field.tag not in _OF_THE_ENVELOPE]
-        print(line_text(msgspec.structs.replace(line, fields=body), times, _place(entry)))
+        body = [field_text(field) for field in line.fields if field.tag not in _OF_THE_ENVELOPE]
+        print(line_text(line, body, times, _place(entry)))
     else:
         event_text = entry.event.replace("!", " garbled")
         print(f"{times.text(entry.time)} {_place(entry)}{event_text}: {entry.text}")
