@@ -2,6 +2,7 @@
 """The cost of `history`, a report and a kill switch in a wide venue, relative to a narrow one.
 
     python perf/bench_width.py [--rounds N] [--seconds S] [--json]
+    python perf/bench_width.py --commands [--rounds N] [--seed N] [--beside CHECKOUT] [--json]
 
 The narrow venue has 10 accounts that hold all of its 4 instruments. The wide one has 4,000
 instruments, and 1,000 accounts that each hold the same 64. Both run with one node, and take turns.
@@ -31,7 +32,7 @@ from oms.datadir.processes import HISTORY, Processes
 from oms.gateways.http.admin.operation_routes import PREFIX
 from oms.lab import Market
 from perf import slow_features
-from perf.builds_in_turn import OWN
+from perf.builds_in_turn import OWN, build_folder
 from perf.figures import progress, show
 from perf.request_cost.venue import (
     ADMINISTRATOR,
@@ -43,6 +44,7 @@ from perf.request_cost.venue import (
     running_venue,
     trader,
 )
+from perf.slow_commands import measure_commands
 
 SIZES: Final = (Size(10, 4), Size(1_000, 4_000))
 POSITIONS_MAX: Final = 64
@@ -66,7 +68,17 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--seconds", type=float, default=4, help="of trading in each round")
     parser.add_argument("--json", action="store_true", help="print only one line of JSON")
+    group = parser.add_argument_group("the commands that read a whole day")
+    group.add_argument("--commands", action="store_true", help="measure only these commands")
+    group.add_argument("--seed", type=int, default=0, help="of the day's orders")
+    group.add_argument("--beside", type=build_folder, help="another checkout to compare with")
     asked = parser.parse_args()
+    if asked.commands:
+        times = measure_commands(rounds=asked.rounds, seed=asked.seed, beside=asked.beside)
+        show(times, as_json=asked.json)
+        return 0
+    if asked.seed or asked.beside:
+        parser.error("--seed and --beside require --commands")
     rounds: list[list[Figures]] = []
     with contextlib.ExitStack() as stack:
         venues = [stack.enter_context(running_venue(size, config_of(size))) for size in SIZES]

@@ -82,6 +82,7 @@ BENCHMARKS: Final = {
         Command("bench_ids.py --workload $WORK/wide.bin --target 3.5", has_target=True),
     ],
     "width": [Command("bench_width.py --rounds 3", has_target=True, modules=("grpc",))],
+    "day-commands": [Command("bench_width.py --commands --rounds 3")],
     "engine-apple": [
         Command("workload.py lobster $APPLE $WORK/apple.bin $WORK/apple-feed.bin"),
         Command("bench_engine.py --workload $WORK/apple.bin --rounds 10"),

@@ -1,6 +1,6 @@
 """The CPU time of the commands that read a whole day from the log or the reporting database.
 
-`bench_width.py --commands` calls `measure`. A production venue gets a small day of orders, an
+`bench_width.py --commands` calls it. A production venue gets a small day of orders, an
 eighth of them by FIX, which then grows to a large one. The commands run against the idle venue.
 Another build runs them in turn on the same data, and must write the same bytes.
 """
@@ -40,7 +40,7 @@ class Done(NamedTuple):
     digest: bytes
 
 
-def measure(*, rounds: int, seed: int, beside: Path | None) -> dict[str, object]:
+def measure_commands(*, rounds: int, seed: int, beside: Path | None) -> dict[str, object]:
     """Return the figures of each command for each input. Raises: NoFigure."""
     config, count = members.production_config(), len(members.MEMBERS)
     # A plan depends on the member's number only for its random numbers, its side and its neighbor.
@@ -86,7 +86,12 @@ def _run(build: Path, data: Path, command: str) -> Done:
     printed, before = data.with_name("printed"), os.times()
     with printed.open("wb") as file:
         done = subprocess.run(
-            words, cwd=data.parent, env=environment, stdout=file, stderr=subprocess.PIPE, check=False
+            words,
+            cwd=data.parent,
+            env=environment,
+            stdout=file,
+            stderr=subprocess.PIPE,
+            check=False,
         )
     after = os.times()
     if done.returncode:

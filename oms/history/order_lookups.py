@@ -25,7 +25,9 @@ SELECT side, ord_type, time_in_force, status, reason, ord_type LIKE 'TRAILING%',
 FROM kinds AS o WHERE kind = :id
 """
 _ONE_ROW: Final = "FROM (SELECT 1) LEFT JOIN"  # A rejected order can have an unknown number.
-_ACCOUNT: Final = f"SELECT account, {as_of.PARTICIPANT} {_ONE_ROW} accounts AS a ON account_id = :id"
+_ACCOUNT: Final = (
+    f"SELECT account, {as_of.PARTICIPANT} {_ONE_ROW} accounts AS a ON account_id = :id"
+)
 _USER: Final = f"SELECT user_name {_ONE_ROW} sessions ON session_id = :id"
 _INSTRUMENT: Final = f"""
 SELECT symbol, {as_of.isin_on(":last_day")} {_ONE_ROW} instruments AS i ON instrument_id = :id

@@ -91,7 +91,7 @@ def command_fields(record: bytes) -> CommandText:
         for (key, convert), value in compress(zip(shown_as, values, strict=False), values)
         if (text := value if convert is None else convert(value))
     }
-    if "trail" in fields and (percent := trails.percent_of(fields["trail"])):
+    if "trail" in fields and (percent := trails.percent_of(int(fields["trail"]))):
         fields = dict(
             ("trail_percent", percent) if item[0] == "trail" else item for item in fields.items()
         )
@@ -128,7 +128,14 @@ def _converter(key: str, code: str) -> _Converter | None:
     if key == "cluster_id":
         return "{:016x}".format
     known = _PRINTABLE if key in _CHARACTERS else _WORDS.get(key)
-    return None if known is None else lru_cache(256)(lambda value: known.get(value, value))
+    if known is None:
+        return None
+
+    @lru_cache(maxsize=256)
+    def word(value: int) -> Value:
+        return known.get(value, value)
+
+    return word
 
 
 def _rows(values: tuple[int, ...]) -> str:

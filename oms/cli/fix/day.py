@@ -220,7 +220,7 @@ class Day:
             yield [batch[start : start + COMMAND_BYTES] for start in starts[first : last + 1]]
 
 
-def _places_of[T](wanted: T, values: Sequence[T]) -> Iterator[int]:
+def _places_of(wanted: int, values: Sequence[int]) -> Iterator[int]:
     """Search with `index`, because most records belong to other sessions."""
     place = -1
     with contextlib.suppress(ValueError):

@@ -13,7 +13,15 @@ import typer
 from oms.admin.suggestions import there_are
 from oms.cli.dates import trading_date
 from oms.cli.fix.day import Day
-from oms.cli.fix.lines import FieldLine, Form, MessageLine, field_text, line_text, meaning, print_raw
+from oms.cli.fix.lines import (
+    FieldLine,
+    Form,
+    MessageLine,
+    field_text,
+    line_text,
+    meaning,
+    print_raw,
+)
 from oms.cli.fix.messages import SPOKEN, TIME_DIGITS, FixMessage, Logons, Parties, names_of_tags
 from oms.cli.fix.wire import print_wire_log
 from oms.cli.line_times import LineTimes, venue_zone

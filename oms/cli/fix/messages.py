@@ -179,7 +179,9 @@ class Speaker:
                 message = self._report(begin_string, whole, offset, time_ns) or _gap_fill(number)
             yield FixMessage(begin_string, False, time_ns, number, *message)
 
-    def _report(self, begin_string: bytes, data: bytes, offset: int, time_ns: int) -> Message | None:
+    def _report(
+        self, begin_string: bytes, data: bytes, offset: int, time_ns: int
+    ) -> Message | None:
         """Like the gateway, prefer the compiled writer, which accepts only ordinary reports."""
         writer = None if is_carried(data, offset) else self._plain[begin_string].at(time_ns)
         if writer and (plain := writer.write(data, offset, time_ns)):

@@ -6,7 +6,15 @@ from typing import Final
 
 import msgspec
 
-from oms.cli.fix.lines import FieldLine, Form, MessageLine, field_text, line_text, meaning, print_raw
+from oms.cli.fix.lines import (
+    FieldLine,
+    Form,
+    MessageLine,
+    field_text,
+    line_text,
+    meaning,
+    print_raw,
+)
 from oms.cli.fix.messages import SPOKEN, names_of_tags
 from oms.cli.line_times import LineTimes, venue_zone
 from oms.config.fix_file import has_wire_log, read_fix_settings

@@ -222,7 +222,9 @@ def text_line(line: EventLine, time_of_day: str) -> str:
         end = f"{end} link {line.link_id}".lstrip()
     if line.dormant:
         end = f"{end} dormant".lstrip()
-    return plain(f"{time_of_day} {_head(line.user, line.account, line.what)} {order} {end}".rstrip())
+    return plain(
+        f"{time_of_day} {_head(line.user, line.account, line.what)} {order} {end}".rstrip()
+    )
 
 
 def row(line: EventLine) -> list[object]:

@@ -1,7 +1,9 @@
 """Rows for notebooks: Parquet loses no digit, and a LOBSTER pair is the day as it was."""
 
 import csv
+import io
 import sys
+from datetime import date
 from decimal import Decimal
 from pathlib import Path
 
@@ -10,7 +12,12 @@ from pyarrow import parquet
 from typer.testing import CliRunner
 
 from oms.cli.main import app
+from oms.cli.report.output import FORMS, output
 from oms.config import SettingsError
+from oms.history.cells import Holds
+from oms.history.contract_values import CONTRACT_DECIMALS
+from oms.history.reports import Report
+from oms.history.safe_text import inert
 from oms.lab import Market
 from oms.replay import recording
 from oms.replay.lobster import Kind
@@ -59,6 +66,32 @@ def test_parquet_has_the_rows_of_csv_in_their_own_types(log: Path, tmp_path: Pat
     assert [str(one) for one in table["trading_date"].to_pylist()] == [
         row["trading_date"] for row in rows
     ]
+
+
+def test_both_formats_keep_odd_values_among_more_than_a_cache_holds(tmp_path: Path) -> None:
+    odd = [None, "", 'a"b', "a,b", "=1", "a\nb\r", "\0", "é€😀", " x "]
+    amounts = [None, 0, -1, 2**63 - 1, -(2**63), 2**63, -(2**100)]
+    rows = [
+        (odd[n % 9] if n % 2 else f"id{n}", amounts[n % 7] if n % 3 else n, n or None, day)
+        for n, day in enumerate([19691231, None, 20261222, 7] * 2_500)
+    ]
+    kinds = {"text": Holds.TEXT, "amount": Holds.AMOUNT, "number": Holds.NUMBER, "day": Holds.DATE}
+    asked = Report(kinds, "", scaled_decimals=(0, CONTRACT_DECIMALS, 0, 0))
+    for form in ("csv", "parquet"):
+        with output(tmp_path / form) as file:
+            FORMS[form](file, asked, iter(rows))
+    dates = {19691231: date(1969, 12, 31), 20261222: date(2026, 12, 22)}
+    expected, stored = io.StringIO(), []
+    writer = csv.writer(expected, lineterminator="\n")
+    writer.writerow(kinds)
+    for text, units, number, day in rows:
+        amount = None if units is None else Decimal(f"{units}e-{CONTRACT_DECIMALS}")
+        shown = amount if amount is None else f"{amount:f}".rstrip("0").removesuffix(".")
+        day_text = "0-00-07" if day == 7 else dates.get(day)
+        writer.writerow((text and inert(text), shown, number, day_text))
+        stored.append(dict(zip(kinds, (text, amount, number, dates.get(day)), strict=True)))
+    assert (tmp_path / "csv").read_bytes().decode().split("\n") == expected.getvalue().split("\n")
+    assert parquet.read_table(tmp_path / "parquet").to_pylist() == stored
 
 
 def test_without_pyarrow_the_extra_is_named(

@@ -9,7 +9,7 @@ from oms.config import SettingsError
 from oms.plane.log import record_bytes
 from oms.plane.log_constants import RECORD_HEADER_BYTES
 from oms.replication.journal import DiskJournal
-from oms.replication.journal_format import SEGMENT_HEADER_BYTES
+from oms.replication.journal_format import SEGMENT_HEADER_BYTES, trailing_bytes
 from oms.replication.journal_reader import JournalReader
 from oms.replication.segment_maker import segment_path
 from tests.support.node_on_disk import flip
@@ -192,3 +192,10 @@ def test_another_nodes_journal_and_none_are_refused(folder: Path, tmp_path: Path
         read(folder, "n2")
     with pytest.raises(SettingsError, match="directory does not exist"):
         read(tmp_path / "nothing")
+
+
+@pytest.mark.parametrize("written", [0, 1, 65_535, 65_536, 65_537, 131_072, 196_608])
+def test_trailing_bytes_end_at_the_last_one_that_is_not_zero(written: int) -> None:
+    data = b"\x01".rjust(written, b"\0")[:written].ljust(196_608, b"\0")
+    for offset in (0, 1, 65_536, 65_537, 131_073, 196_608, 200_000):
+        assert trailing_bytes(data, offset) == max(0, written - offset)
