@@ -3,6 +3,7 @@
 
 import json
 import sqlite3
+from collections.abc import Callable
 from typing import Final
 
 import msgspec
@@ -61,12 +62,15 @@ CHECKS: Final = {
         ) GROUP BY account_id, instrument_id, currency_id, trading_date HAVING sum(amount_e4) <> 0
       ) {_NAMED} ORDER BY trading_date, account_id, currency_id, instrument_id
     """,
+    # The function costs a third less than `lag`. The LIMIT makes SQLite sort before it calls it.
     "each balance equals the previous balance plus the movement": """
       SELECT 'log index ' || log_index FROM (
-        SELECT log_index, balance_e4 - amount_e4 - lag(balance_e4, 1, 0) OVER (
-          PARTITION BY account_id, currency_id, instrument_id ORDER BY log_index, line
-        ) AS off FROM movements
-      ) WHERE off <> 0
+        SELECT account_id, currency_id, instrument_id, log_index, line, amount_e4, balance_e4
+        FROM movements ORDER BY log_index, line LIMIT -1
+      )
+      WHERE balance_e4 - amount_e4
+        <> previous_balance_e4(account_id, currency_id, instrument_id, balance_e4)
+      ORDER BY account_id, currency_id, instrument_id, log_index, line
     """,
     "the debits and credits of each trade and transfer are equal": """
       SELECT DISTINCT 'log index ' || log_index FROM movements
@@ -186,11 +190,24 @@ def faults(db: sqlite3.Connection, check: str, most: int) -> list[str]:
     query = f"{CHECKS[check]} LIMIT {most}"
     links.add_functions(db)
     db.create_function("payment_e4", 2, _payment_e4, deterministic=True)
+    db.create_function("previous_balance_e4", 4, _previous_balances())
     try:
         totals = totals_of_split_orders(db) if _SPLIT_TOTALS in query else {}
         return [str(place) for (place,) in db.execute(query, {"split_totals": json.dumps(totals)})]
     except (sqlite3.DatabaseError, msgspec.DecodeError) as error:
         return [f"cannot be read: {error}"]
+
+
+def _previous_balances() -> Callable[[int, int, int, int], int]:
+    """Return a function that stores the balance of a holding, and returns the one before it."""
+    balances: dict[tuple[int, int, int], int] = {}
+
+    def exchange(account_id: int, currency_id: int, instrument_id: int, balance_e4: int) -> int:
+        holding = account_id, currency_id, instrument_id
+        previous, balances[holding] = balances.get(holding, 0), balance_e4
+        return previous
+
+    return exchange
 
 
 def _payment_e4(position_e4: int | None, per_share: int | None) -> int | None:
