@@ -16,8 +16,9 @@ from oms.history.gaps import GAP
 from oms.history.holdings import Holdings
 from oms.history.marks import Marks
 from oms.history.names import ISIN, Names, isin_rows
-from oms.history.past_states import OrderWrites
-from oms.history.store import Progress, Rows, Store, into, once_into
+from oms.history.order_rows import Kinds
+from oms.history.past_states import order_statements
+from oms.history.store import Progress, Rows, Statement, Store, into, once_into
 from oms.messages.directory_parts import SETTINGS
 
 _DAY: Final = into("days", 4)
@@ -36,7 +37,7 @@ def bridge(store: Store, engine: Engine, cluster_id: str) -> None:
         engine.last_timestamp_ns, directory.trading_date if is_day_running else 0, "",
     )  # fmt: skip
     rows: Rows = defaultdict(list)
-    names, orders = Names(directory), OrderWrites(stored_seq)
+    names, orders = Names(directory), list[Statement]()
     if now.event_seq > stored_seq:  # Entries without events leave nothing out of a report.
         first_date = min(_first_missing_date(store, before), directory.trading_date)
         gap = now.log_index, first_date, directory.trading_date, directory.history
@@ -45,8 +46,8 @@ def bridge(store: Store, engine: Engine, cluster_id: str) -> None:
         day, day_seq = _carry_holdings(store, engine, names, now, stored_seq, rows)
         rows[ISIN] = isin_rows(directory, day)
         changed = carry_orders(store.db, engine, names, rows, stored_seq=stored_seq, day=day)
-        orders.add(changed, day=day, day_seq=day_seq)
-    written = [*rows.items(), *orders.statements, *names.rows(directory)]
+        orders += order_statements(changed, Kinds.after(store.db), day=day, day_seq=day_seq)
+    written = [*rows.items(), *orders, *names.rows(directory)]
     written.append(Marks(engine).take_changes())
     store.commit(before, now, written, snapshot=engine.snapshot())
 

@@ -11,8 +11,8 @@ from typing import Final
 from oms._core.engine import Engine
 from oms.history.gaps import GAP
 from oms.history.names import Names
-from oms.history.order_rows import ENTRY, EVENT, LOAD, Kinds, OrderRow, e4, load
-from oms.history.store import Row, Rows
+from oms.history.order_rows import ENTRY, EVENT, OrderRow, e4, open_orders
+from oms.history.store import Rows
 from oms.messages.enums import OrdStatus, TimeInForce
 from oms.messages.order import OrderState
 from oms.messages.terms import NO_TERMS
@@ -30,17 +30,15 @@ _HAS_ENDED: Final = "the order ended or was replaced in a missing part of the lo
 
 def carry_orders(
     db: sqlite3.Connection, engine: Engine, names: Names, rows: Rows, *, stored_seq: int, day: int
-) -> dict[int, Row]:
-    """Return the orders' rows by first_seq, and append those of the other tables to `rows`.
+) -> dict[int, OrderRow]:
+    """Return the changed orders by first_seq, and append the rows of the other tables to `rows`.
 
     `stored_seq` is the last event before the gap.
     """
     entry_seq, time_ns = stored_seq + 1, engine.last_timestamp_ns
     rows[ENTRY].append((entry_seq, engine.applied_index, time_ns))
-    kinds = Kinds(db.execute("SELECT coalesce(max(kind), 0) FROM kinds").fetchone()[0], rows)
-    live = (load(*row) for row in db.execute(f"{LOAD} WHERE o.open_e4 > 0"))
-    stored = {row.order.order_id: row for row in live}
-    changed: dict[int, Row] = {}
+    stored = {row.order.order_id: row for row in open_orders(db)}
+    changed: dict[int, OrderRow] = {}
 
     def write(row: OrderRow, explanation: str, *, lacks_fills: bool, lacks_value: bool) -> None:
         order, (price, quantity) = row.order, row.factors
@@ -54,7 +52,7 @@ def carry_orders(
             order.order_qty * quantity, order.leaves * quantity, 0, explanation,
         ))  # fmt: skip
         row.record_former_ids(seq, rows)
-        changed[order.first_seq] = row.columns(kinds, rows[EVENT])
+        changed[order.first_seq] = row
         rows[_LACKS].append((order.first_seq, int(is_new), int(lacks_fills), int(lacks_value)))
 
     place = 0

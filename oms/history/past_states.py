@@ -1,16 +1,17 @@
 """Writes the rows of changed orders, and keeps the row that each had before a later day changed it.
 
-Called by `projector.py` and `gap_orders.py`. The reports of a finished day read the kept rows
+Called by `projector.py` and `bridging.py`. The reports of a finished day read the kept rows
 (`as_of.py`). Every start of a day restates all open orders, which alone causes no copy. An order
 therefore has at most one kept row for each day on which something else happened to it.
 """
 
+from collections.abc import Iterator
+from itertools import batched
+from operator import itemgetter
 from typing import Final
 
-from oms.history.order_rows import CHANGED_ORDER, ORDER
-from oms.history.store import Row
-
-Statements = list[tuple[str, list[Row]]]
+from oms.history.order_rows import EVENT, NOT_STORED, ORDER, Kinds, OrderRow, terms_in
+from oms.history.store import ADD_TO_SUM, ROWS_PER_STATEMENT, Row, Statement, sums_of_rows
 
 # The parameters are the new row and the day. A row is not kept if a report can derive it from the
 # new one. The time of its last event must then be in the row itself, or in `event_rows`.
@@ -29,37 +30,64 @@ _OVERNIGHT: Final = """
 INSERT OR IGNORE INTO overnight_rows SELECT changed_day, first_seq, account_id, instrument_id
 FROM former_order_rows WHERE first_seq = ? AND changed_day = ?
 """
+# SQLite rewrites each index that has an assigned column, so a fill or cancel assigns only these.
+_PROGRESS: Final = """
+UPDATE order_rows SET kind = ?, filled_e4 = ?, canceled_e4 = ?, open_e4 = ?, value_e4 = ?,
+  fee_e4 = ?, last_seq = ?, last_place = ?
+WHERE first_seq = ?
+"""
+_progress_in: Final = itemgetter(9, 11, 12, 13, 15, 16, 18, 19, 0)
+_CHANGE: Final = """
+UPDATE order_rows SET order_id = ?2, session_id = ?7, user_ref_num = ?8, client_order_id = ?9,
+  kind = ?10, price_e4 = ?11, filled_e4 = ?12, canceled_e4 = ?13, open_e4 = ?14, busted_e4 = ?15,
+  value_e4 = ?16, fee_e4 = ?17, entered_seq = ?18, last_seq = ?19, last_place = ?20,
+  fee_account_id = ?21, public_id = ?22
+WHERE first_seq = ?1
+"""
 
 
-class OrderWrites:
-    """The statements for the orders of one transaction, in which any number of days can end.
+def order_statements(
+    orders: dict[int, OrderRow], kinds: Kinds, *, day: int, day_seq: int
+) -> Iterator[Statement]:
+    """Empty `orders`, which has the changed orders by first_seq, and yield their statements.
 
-    They must follow those that write the kinds and the events.
+    Call this at the end of each day and transaction. `day_seq` is the first event of the day. The
+    statements must follow those that write the events. They also keep the checksum of
+    `order_rows`, for which each order remembers that of its stored row.
+
+    The rows are made in small groups, which stay in the CPU's cache until they are written. In the
+    sequence of their keys, they change each page of the table once.
     """
-
-    def __init__(self, stored_seq: int) -> None:
-        self.statements: Statements = []
-        self._stored_seq = stored_seq
-        self._written: dict[int, Row] = {}
-
-    def add(self, changed: dict[int, Row], *, day: int, day_seq: int) -> None:
-        """Call this at the end of a day and of the transaction, with the rows that the transaction
-        has changed so far, by their first_seq. `day_seq` is the first event of the day.
-        """
-        written, self._written = self._written, changed
+    added = 0
+    for keys in batched(sorted(orders), ROWS_PER_STATEMENT, strict=False):
+        events: list[Row] = []
         new: list[Row] = []
-        stored: list[Row] = []
+        progressed: list[Row] = []
+        changed: list[Row] = []
         earlier: list[Row] = []
-        for first_seq, row in changed.items():
-            if first_seq > self._stored_seq and first_seq not in written:
+        some = list(map(orders.pop, keys))
+        rows = [order.columns(kinds, events) for order in some]
+        for first_seq, order, row, row_sum in zip(
+            keys, some, rows, sums_of_rows(rows), strict=True
+        ):
+            former_sum, terms = order.stored_sum, hash(terms_in(row))
+            if former_sum == NOT_STORED:
                 new.append(row)
-            elif row != written.get(first_seq):
-                stored.append(row)
+                added += row_sum
+            else:
+                if terms == order.stored_terms:
+                    progressed.append(_progress_in(row))
+                else:
+                    changed.append(row)
                 if first_seq < day_seq:
                     earlier.append((*row, day))
-        self.statements += [
-            (_KEEP, earlier),
-            (_OVERNIGHT, [(row[0], day) for row in earlier]),
-            (CHANGED_ORDER, stored),
-            (ORDER, new),
-        ]
+                added += row_sum - former_sum
+            order.stored_sum, order.stored_terms = row_sum, terms
+        yield from kinds.take_statements()
+        yield EVENT, events
+        yield _KEEP, earlier
+        yield _OVERNIGHT, [(row[0], day) for row in earlier]
+        yield _PROGRESS, progressed
+        yield _CHANGE, changed
+        yield ORDER, new
+    yield ADD_TO_SUM, [(added, "order_rows")] if added else []

@@ -1,8 +1,11 @@
 """An order on the fast path, and the rows that it has in the tables.
 
 Included by plain_orders.pyx, which applies the events. `order_rows.py` defines what a row means.
-An order can be converted to the general path's `OrderRow` after any event.
+An order can be converted to the general path's `OrderRow` after any event, and back.
 """
+
+cdef dict CAPACITY_CODES = {capacity_name(code): code for code in reversed(range(256))}
+
 
 cdef struct Line:  # The figures of an event, as `event_rows` has them.
     uint64_t order_id
@@ -37,6 +40,7 @@ cdef class PlainOrder:
     cdef uint8_t side, ord_type, time_in_force, status, reason, elected_type, capacity
     cdef bint is_hidden, is_named, has_others_text, is_canceled, has_entry, has_end
     cdef Line entry, end
+    cdef public int64_t stored_sum, stored_terms
 
     def columns(self, kinds, list events not None):
         cdef int64_t factor = self.instrument.quantity_factor
@@ -124,8 +128,40 @@ cdef class PlainOrder:
             self.canceled * factor, 0, self.value, self.fee, self.fee_account_id, self.queued_as,
             <object> self.entered_seq if self.entered_seq else None, self.place, self.last_place,
             self.entry_row() if self.has_entry else None, self.end_row() if self.has_end else None,
-            capacity_name(self.capacity), self.parties,
+            capacity_name(self.capacity), self.parties, 0, "", 0, "", self.stored_sum,
+            self.stored_terms,
         )
+
+    cdef int take_row(self, row) except -1:
+        """Copy an open order. The copy is complete only if `as_row` returns an equal row."""
+        order = row.order
+        self.first_seq, self.event_seq, self.day = order.first_seq, order.event_seq, row.day
+        self.order_id, self.client_order_id = order.order_id, order.client_order_id
+        self.ref = untracked((order.session_id, order.user_ref_num))
+        self.account_id, self.instrument_id = order.account_id, order.instrument_id
+        self.side, self.ord_type = order.side, order.ord_type
+        self.time_in_force, self.status = order.time_in_force, order.status
+        self.price, self.order_qty, self.leaves = order.price, order.order_qty, order.leaves
+        self.traded, self.value, self.fee = order.traded, order.value, order.fee
+        self.canceled = row.canceled // self.instrument.quantity_factor
+        self.created_ns, self.entered_ns = order.created_ns, order.entered_ns
+        self.updated_ns, self.elected_ns = order.updated_ns, order.elected_ns
+        self.elected_type, self.note = order.elected_type, order.note
+        self.is_hidden, self.is_named = order.is_hidden, order.is_named
+        self.has_others_text = order.has_others_text
+        self.terms, self.public_id = packed(order.terms), order.terms.public_id
+        self.fee_account_id, self.queued_as = row.fee_account_id, row.queued_as
+        self.entered_seq = row.entered_seq or 0
+        self.place, self.last_place = row.place, row.last_place
+        self.capacity, self.parties = CAPACITY_CODES[row.capacity], row.parties
+        self.stored_sum, self.stored_terms = row.stored_sum, row.stored_terms
+        self.has_entry = row.entry is not None
+        if self.has_entry:
+            (
+                _, _, _, self.entry.order_id, _, _, self.entry.price, self.entry.quantity,
+                self.entry.leaves, self.entry.is_asked_for, self.entry_explanation,
+            ) = row.entry
+        return 0
 
     cdef tuple entry_row(self):
         return self.event_row(

@@ -48,3 +48,13 @@ cdef object unpacked(const OrderTerms* terms, uint64_t public_id):
     memset(&record, 0, sizeof(record))
     record.terms, record.public_id = terms[0], public_id
     return unpack_terms((<const char*> &record)[: sizeof(record)])
+
+
+cdef OrderTerms packed(terms) except *:
+    """The reverse of `unpacked`, for an order that does not trail."""
+    cdef OrderTerms made = NO_TERMS
+    made.stop_price, made.trigger = terms.stop_price, terms.trigger
+    made.min_qty, made.display_qty = terms.min_qty, terms.display_qty
+    made.self_trade, made.post_only = terms.self_trade, terms.post_only
+    made.expire_ns, made.peg_offset = terms.expire_ns, terms.peg_offset
+    return made

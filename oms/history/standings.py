@@ -13,13 +13,15 @@ from oms.messages.order import OrderState, StoredOrder, read_standing, write_sta
 from oms.messages.words import NS_PER_S
 
 _TIME: Final = "(SELECT time_ns FROM entries WHERE event_seq = {})"
+TIMES: Final = f"""
+{_TIME.format("o.first_seq - o.place")}, {_TIME.format("o.last_seq - o.last_place")},
+{_TIME.format("coalesce(o.entered_seq, o.first_seq - o.place)")}
+"""
 # The columns that `standing_of` takes, of order_rows AS o and kinds AS k.
 COLUMNS: Final = f"""
 k.standing, o.client_order_id, o.order_id, o.session_id, o.user_ref_num, o.account_id,
 o.instrument_id, o.first_seq, o.last_seq, coalesce(o.price_e4, 0), o.filled_e4, o.canceled_e4,
-o.open_e4, o.value_e4, o.fee_e4, {_TIME.format("o.first_seq - o.place")},
-{_TIME.format("o.last_seq - o.last_place")},
-{_TIME.format("coalesce(o.entered_seq, o.first_seq - o.place)")}
+o.open_e4, o.value_e4, o.fee_e4, {TIMES}
 """
 _FACTORS: Final = (10_000, 1_000, 100, 10, 1)  # of an amount with so many digits, in 0.0001
 

@@ -6,7 +6,7 @@ reaches a limit.
 """
 
 import random
-from typing import Final
+from typing import Final, NamedTuple, Self
 
 from oms.config import VenueConfig
 from oms.local import LocalVenue, venue_config
@@ -16,8 +16,24 @@ from perf.flows.plan import DEPTH_TICKS, REPLACED_SHARE, TICK, Action, Order, Re
 MEMBERS: Final = [f"M{number}" for number in range(16)]
 SYMBOLS: Final = [f"S{number}" for number in range(50)]
 MEMBER_WINDOW: Final = 100  # The number of unanswered requests of a member at saturation.
+OPEN_ORDERS: Final = 80_000  # The production benchmark keeps this many orders open.
+FEW_OPEN_ORDERS: Final = 800
 _MIDDLE_PRICE: Final = 100_0000
-_RESTING_MAX: Final = 50
+
+type Plans = list[list[Request]]  # Each member has one.
+
+
+class Book(NamedTuple):
+    """Plans for the same sessions, to be sent in this order without any other request."""
+
+    opening: Plans  # These enter the open orders.
+    rounds: list[Plans]  # These keep the number of open orders, and cancel orders of any age.
+    closing: Plans  # These cancel the open orders.
+
+    def joined(self) -> Plans:
+        """Return each member's requests of all parts, for counting their responses."""
+        parts = zip(self.opening, *self.rounds, self.closing, strict=True)
+        return [[request for plan in plans for request in plan] for plans in parts]
 
 
 def bare_config() -> VenueConfig:
@@ -64,43 +80,90 @@ def set_production_limits(venue: LocalVenue, *, max_open_orders: int = 10_000) -
         venue.administrator.set_bands(symbol, static=1_000, dynamic=500, seconds=60)
 
 
-def plans_of(orders: int) -> list[list[Request]]:
-    """Return the plans of all members, which together have about this many new orders."""
-    return [plan_member(member, max(1, orders // len(MEMBERS))) for member in range(len(MEMBERS))]
+def plans_of(orders: int) -> Plans:
+    """Return plans with about this many new orders, which begin and end with empty books."""
+    planners = _planners(FEW_OPEN_ORDERS, seed=0)
+    for planner in planners:
+        planner.trade(orders)
+        planner.cancel_all()
+    return [planner.take() for planner in planners]
 
 
-def plan_member(member: int, orders: int) -> list[Request]:
-    """Return a member's requests. The books are empty after the plans of all members.
+def book_of(*orders: int, open_orders: int = OPEN_ORDERS, seed: int = 0) -> Book:
+    """Return a book with a round for each number of new orders."""
+    planners = _planners(open_orders, seed=seed)
+    opening = [planner.fill().take() for planner in planners]
+    rounds = [[planner.trade(count).take() for planner in planners] for count in orders]
+    return Book(opening, rounds, [planner.cancel_all().take() for planner in planners])
+
+
+def _planners(open_orders: int, *, seed: int) -> list[_Planner]:
+    return [_Planner(member, open_orders // len(MEMBERS), seed) for member in range(len(MEMBERS))]
+
+
+class _Planner:
+    """Draws a member's requests. An order of an earlier plan has a negative index.
 
     Two neighbors draw the same trades. A member always takes the same side of an instrument at the
     middle price, so that self-trade prevention cancels nothing.
     """
-    draw, shared = random.Random(member), random.Random(f"pair {member // 2}")
-    requests: list[Request] = []
-    resting: list[int] = []
 
-    def rest(action: Action, symbol: bytes, *, is_buy: bool, earlier: int = 0) -> None:
-        price = _MIDDLE_PRICE + draw.randint(1, DEPTH_TICKS) * (-TICK if is_buy else TICK)
-        order = Order(Kind.PLAIN, symbol, is_buy, draw.randint(2, 20) * 100, price)
-        resting.append(len(requests))
-        requests.append(Request(action, order, earlier))
+    def __init__(self, member: int, resting_max: int, seed: int) -> None:
+        self._member, self._resting_max = member, resting_max
+        self._draw = random.Random(f"{seed} member {member}")
+        self._shared = random.Random(f"{seed} pair {member // 2}")
+        self._requests: list[Request] = []
+        self._resting: list[tuple[int, Order]] = []  # Each has the index of its last request.
 
-    for _ in range(orders):
-        if shared.randrange(100) < TRADING_PERCENT:
-            number = shared.randrange(len(SYMBOLS))
-            is_buy = (number + member) % 2 == 0
-            order = Order(Kind.TRADING, SYMBOLS[number].encode(), is_buy, 100, _MIDDLE_PRICE)
-            requests.append(Request(Action.NEW, order))
-            continue
-        rest(Action.NEW, draw.choice(SYMBOLS).encode(), is_buy=draw.random() < 0.5)
-        if draw.random() < REPLACED_SHARE:
-            earlier = resting.pop(draw.randrange(len(resting)))
-            old = requests[earlier].order
-            rest(Action.REPLACE, old.symbol, is_buy=old.is_buy, earlier=earlier)
-        if len(resting) > _RESTING_MAX:
-            earlier = resting.pop(draw.randrange(len(resting)))
-            requests.append(Request(Action.CANCEL, requests[earlier].order, earlier))
-    return requests + [Request(Action.CANCEL, requests[at].order, at) for at in resting]
+    def fill(self) -> Self:
+        for _ in range(self._resting_max):
+            self._enter_resting()
+        return self
+
+    def trade(self, orders: int) -> Self:
+        """Draw this member's share of so many new orders."""
+        for _ in range(max(1, orders // len(MEMBERS))):
+            if self._shared.randrange(100) < TRADING_PERCENT:
+                self._enter_trading()
+                continue
+            self._enter_resting()
+            if self._draw.random() < REPLACED_SHARE:
+                earlier, old = self._pick_resting()
+                self._rest(Action.REPLACE, old.symbol, is_buy=old.is_buy, earlier=earlier)
+            if len(self._resting) > self._resting_max:
+                earlier, old = self._pick_resting()
+                self._requests.append(Request(Action.CANCEL, old, earlier))
+        return self
+
+    def cancel_all(self) -> Self:
+        self._requests += [Request(Action.CANCEL, old, earlier) for earlier, old in self._resting]
+        self._resting = []
+        return self
+
+    def take(self) -> list[Request]:
+        """Return the requests since the previous call."""
+        requests, self._requests = self._requests, []
+        self._resting = [(earlier - len(requests), old) for earlier, old in self._resting]
+        return requests
+
+    def _enter_trading(self) -> None:
+        number = self._shared.randrange(len(SYMBOLS))
+        is_buy = (number + self._member) % 2 == 0
+        order = Order(Kind.TRADING, SYMBOLS[number].encode(), is_buy, 100, _MIDDLE_PRICE)
+        self._requests.append(Request(Action.NEW, order))
+
+    def _enter_resting(self) -> None:
+        symbol = self._draw.choice(SYMBOLS).encode()
+        self._rest(Action.NEW, symbol, is_buy=self._draw.random() < 0.5)
+
+    def _rest(self, action: Action, symbol: bytes, *, is_buy: bool, earlier: int = 0) -> None:
+        price = _MIDDLE_PRICE + self._draw.randint(1, DEPTH_TICKS) * (-TICK if is_buy else TICK)
+        order = Order(Kind.PLAIN, symbol, is_buy, self._draw.randint(2, 20) * 100, price)
+        self._resting.append((len(self._requests), order))
+        self._requests.append(Request(action, order, earlier))
+
+    def _pick_resting(self) -> tuple[int, Order]:
+        return self._resting.pop(self._draw.randrange(len(self._resting)))
 
 
 def report_count(requests: list[Request]) -> int:

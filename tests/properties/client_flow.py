@@ -96,6 +96,13 @@ class ClientFlow(DaysByHand):
             else:
                 self._cancel(sent)
 
+    def rest(self, count):
+        """Enter this many small orders that are too far from the market to trade."""
+        for _ in range(count):
+            order = self._new_order(self._rng.choice(("plain", "GTC")))
+            away = 12 * TICK * (-1 if order.side == BUY else 1)
+            self._enter(replace(order, order_qty=3 * LOT, price=order.price + away))
+
     def _new_order(self, style):
         rng = self._rng
         instrument = rng.choice(self._engine.directory().instruments)

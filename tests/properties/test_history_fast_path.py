@@ -204,9 +204,23 @@ def test_orders_with_terms_take_the_fast_path_between_splits_busts_and_restarts(
         change()
     paths = compare(tmp_path, flow.entries, "between", restart_share=0.01)
     assert set(paths.fast) >= {sort for sort in sorts(COMMON) if sort[2]}
-    assert {sort[0] for sort in paths.general} >= {*COMMON, "RESTATED", "REJECTED", "TRADE_BUSTED"}
+    assert {sort[0] for sort in paths.general} >= {"RESTATED", "REJECTED", "TRADE_BUSTED"}
     # Only the acceptances with a contradicting text are declined, and those have no terms.
     assert {sort for sort in paths.general if sort[0] == "ACCEPTED"} == {("ACCEPTED", True, False)}
+
+
+def test_orders_return_to_the_fast_path_after_a_restart_and_a_split(tmp_path):
+    flow = ClientFlow("return")
+    flow.rest(100)
+    flow.trade(100)
+    flow.split_shares()
+    flow.trade(200)
+    flow.next_day()
+    paths = compare(tmp_path, flow.entries, "return", restart_share=0.03)
+    with closing(Store(tmp_path / "return.b", is_read_only=True)) as store:
+        query = "SELECT count(*) FROM order_events WHERE what = 'RESTATED' AND reason = 'SPLIT'"
+        assert store.db.execute(query).fetchone()[0] > 30
+    assert {sort[0] for sort in paths.general} == {"RESTATED"}
 
 
 def test_the_explanations_of_all_instruments_share_one_limit(tmp_path, monkeypatch):

@@ -4,7 +4,6 @@ The API's present answer is compared with its later answer for a past day, with 
 `oms report`, the lines of `oms log events`, and the fields of FIX.
 """
 
-from collections import defaultdict
 from decimal import Decimal
 from fractions import Fraction
 
@@ -37,8 +36,8 @@ class Story(Player):
         super().__init__(Engine())
         self.states: dict[int, OrderStates] = {}
         self.rows = OrderRows([])
-        self.made = defaultdict(list)
-        self.kinds = Kinds(0, self.made)
+        self.kinds = Kinds(0)
+        self.kind_rows = {}
         self.kept: dict[int, OrderRow] = {}  # by first_seq
         self.ratios: dict[int, Fraction] = {}  # of the present entry's splits, by instrument
         self.compared = 0
@@ -92,9 +91,9 @@ class Story(Player):
             client_order_id, kind, price, filled, canceled, still_open, busted, value, fee, _,
             last_seq, *_,
         ) = row.columns(self.kinds, [])  # fmt: skip
-        _, side, ord_type, time, status, reason, *_, rest = next(
-            one for rows in self.made.values() for one in rows if one[0] == kind
-        )
+        for _, made in self.kinds.take_statements()[:1]:  # The second one has the parties.
+            self.kind_rows.update((one[0], one) for one in made)
+        _, side, ord_type, time, status, reason, *_, rest = self.kind_rows[kind]
         told = (
             order_id, session_id, user_ref_num, account_id, instrument_id, first_seq, last_seq,
             price or 0, filled, canceled, still_open, value, fee, row.order.created_ns,
