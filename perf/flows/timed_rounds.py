@@ -7,7 +7,7 @@ of its member's plan.
 import socket
 import time
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
 import numpy as np
@@ -108,19 +108,21 @@ def lasting(seconds: float, saturate: Callable[[Plans], Run]) -> tuple[Plans, Ru
         orders = round(min(max(estimate, _MARGIN * orders), _GROWTH_MAX * orders))
 
 
+def paced_orders(rate: int, seconds: float) -> tuple[int, int]:
+    """Return the number of new orders in a warm-up, and in the round that follows it."""
+    return round(rate * min(_WARM_UP_S, seconds)), round(rate * seconds)
+
+
 def warmed_up(
     sessions: Sequence[Session],
+    rounds: Iterable[Plans],
     *,
     rate: int,
-    seconds: float,
     copies: Sequence[socket.socket] = (),
     matches: bool = True,
 ) -> TimedRound:
-    """Send a warm-up at this rate, and return the round that is to follow it."""
-    warm_up, timed = (
-        TimedRound(sessions, members.plans_of(round(rate * length)), copies=copies, matches=matches)
-        for length in (min(_WARM_UP_S, seconds), seconds)
-    )
+    """Send the first of two rounds at this rate as a warm-up, and return the second one."""
+    warm_up, timed = (TimedRound(sessions, one, copies=copies, matches=matches) for one in rounds)
     warm_up.at_rate(rate, seed=0)
     return timed
 

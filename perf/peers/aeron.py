@@ -28,7 +28,7 @@ from perf.flows import members, readers
 from perf.flows.cases import Ratio, Round, judge, medians_by_case
 from perf.flows.member_rounds import BY_OUCH, MemberVenue
 from perf.flows.sessions import OuchClient
-from perf.flows.timed_rounds import Plans, TimedRound, warmed_up
+from perf.flows.timed_rounds import Plans, TimedRound, paced_orders, warmed_up
 from perf.peers import java_build
 from perf.peers.cluster import processes
 from perf.process_usage import cpu_ns
@@ -165,7 +165,8 @@ def aeron(built: Path, name: str, plans: Plans, seconds: float) -> Iterator[Serv
             return run | {"venue_us": used_ns / timed.orders / 1_000}
 
         def pace(rate: int, seed: int) -> Run:
-            timed = warmed_up(sessions, rate=rate, seconds=seconds, matches=False)
+            rounds = map(members.plans_of, paced_orders(rate, seconds))
+            timed = warmed_up(sessions, rounds, rate=rate, matches=False)
             return metered(timed, lambda: timed.at_rate(rate, seed=seed))
 
         def saturate(window: int = members.MEMBER_WINDOW, timed: TimedRound = saturating) -> Run:

@@ -29,7 +29,7 @@ from perf.flows.cases import Ratio, Round, judge, medians_by_case
 from perf.flows.catalog import FLOWS
 from perf.flows.member_rounds import BY_FIX, MemberVenue
 from perf.flows.sessions import FixClient
-from perf.flows.timed_rounds import Plans, TimedRound, lasting, warmed_up
+from perf.flows.timed_rounds import Plans, TimedRound, lasting, paced_orders, warmed_up
 from perf.peers import java_build
 from perf.peers.acceptor import process
 from perf.started_venue import started_venue
@@ -145,7 +145,8 @@ def acceptor(built: Path, *, is_synced: bool) -> Iterator[Server]:
             return TimedRound(sessions, plans, matches=False).at_saturation(window)
 
         def pace(rate: int, seconds: float, seed: int) -> Run:
-            timed = warmed_up(sessions, rate=rate, seconds=seconds, matches=False)
+            rounds = map(members.plans_of, paced_orders(rate, seconds))
+            timed = warmed_up(sessions, rounds, rate=rate, matches=False)
             return timed.at_rate(rate, seed=seed)
 
         yield Server(saturate, pace)

@@ -87,9 +87,10 @@ def test_each_large_request_is_measured_beside_other_members_orders(tmp_path):
 
 
 def test_every_reader_of_the_production_venue_receives_its_messages(tmp_path):
-    figures = run(tmp_path, "bench_production.py", "--rounds", "1", "--seconds", "0.1")
+    options = "--rounds", "1", "--seconds", "0.1", "--open-orders", "1600"
+    figures = run(tmp_path, "bench_production.py", *options)
     cases = table(figures, "cases")
-    assert len(table(figures, "ratios")) == 5
+    assert len(table(figures, "ratios")) == 7
     assert cases["ouch_websocket"]["http_us"]
     assert cases["fix_production"]["sustained_per_s"]
     assert {"p50_us", "copy_p50_us", "host_cpu_percent"} <= set(cases["latency_production"])
