@@ -45,6 +45,8 @@ cdef bytes terms_key(const OrderTerms* terms):
 cdef object unpacked(const OrderTerms* terms, uint64_t public_id):
     """The general path's tuple of these terms."""
     cdef TermsRecord record
+    if not public_id and not memcmp(terms, &NO_TERMS, sizeof(OrderTerms)):
+        return EMPTY_TERMS
     memset(&record, 0, sizeof(record))
     record.terms, record.public_id = terms[0], public_id
     return unpack_terms((<const char*> &record)[: sizeof(record)])
