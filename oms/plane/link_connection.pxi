@@ -4,6 +4,7 @@
 # only the connection that caused it.
 
 from cpython.bytearray cimport PyByteArray_AS_STRING
+from cpython.object cimport PyObject_TypeCheck, PyTypeObject
 
 from oms import bounds
 from oms.messages.signed import Signed
@@ -26,7 +27,8 @@ cdef class ConnectionBase(RunListener):
         cdef bytes data = PyByteArray_AS_STRING(self._read_buffer)[:nbytes]
         try:
             now_ns = self._link._clocks.monotonic_ns()
-            self._carry_out(self.session.receive(data, now_ns, self._link.not_after_ns()))
+            actions = self.session.receive(data, now_ns, VenueLinkBase.not_after_ns(self._link))
+            ConnectionBase._carry_out(self, actions)
         except Exception as error:
             self._fault(error)
 
@@ -37,25 +39,25 @@ cdef class ConnectionBase(RunListener):
             self._fault(error)
             return end
         for packet in packets:
-            self._send(packet)
+            ConnectionBase._send(self, packet)
         return start
 
     cpdef object _carry_out(self, actions):
         cdef list commands = []
         for action in actions:
-            if isinstance(action, signed_command):
+            if PyObject_TypeCheck(action, <PyTypeObject*> signed_command):
                 commands.append(action)
             elif isinstance(action, bytes):
                 self._send(action)
             else:
                 self._carry_out_other(action, commands)
-        self._submit(commands)
+        ConnectionBase._submit(self, commands)
 
     cpdef object _submit(self, list commands):
         if commands and self._window is not None:
             if self._edit_commands is not None:
                 self._edit_commands(self.session.session_id, commands)
-            self._link.submit(self._window, commands)
+            VenueLinkBase.submit(self._link, self._window, commands)
         del commands[:]
 
     cpdef object _send(self, packet):

@@ -74,7 +74,7 @@ cdef class OuchSessionBase:
                 break
             packet = part(data, start + 2, end)
             if packet[0] == unsequenced and self._stream is not None:
-                self.submit(packet, actions, not_after_ns)
+                OuchSessionBase.submit(self, packet, actions, not_after_ns)
             else:
                 self._receive_other(packet, actions, not_after_ns)
                 if self.is_closed:
@@ -85,7 +85,7 @@ cdef class OuchSessionBase:
 
     cpdef object submit(self, frame, list actions, not_after_ns):
         client_seq = self._stream.client_seq + 1
-        request = self._translator.command(frame, client_seq, not_after_ns)
+        request = TranslatorBase.command(self._translator, frame, client_seq, not_after_ns)
         # Linked orders are collected until their group is complete. Only they arrive as tuples.
         if self._link_parts or isinstance(request, tuple):
             self._collect(request, actions)

@@ -15,7 +15,7 @@ from oms._core.layout.types cimport (
 )
 
 
-def event_runs(bytes data not None, Py_ssize_t start):
+def event_runs(bytes data not None, Py_ssize_t start, dict sessions=None):
     cdef const char* records = PyBytes_AS_STRING(data)
     cdef const EventRecord* event
     cdef Py_ssize_t size = PyBytes_GET_SIZE(data) - EVENT_BYTES + 1, first = 0, end = 0
@@ -30,7 +30,7 @@ def event_runs(bytes data not None, Py_ssize_t start):
                 or (event.client_seq and client_seq and event.conn_epoch != conn_epoch)
             )
         ):
-            if end:
+            if end and (sessions is None or session_id in sessions):
                 runs.append((0, session_id, first, end, client_seq, conn_epoch))
             session_id, first, end, client_seq = event.session_id, start, 0, 0
         if is_about_login(event.kind):
@@ -39,12 +39,14 @@ def event_runs(bytes data not None, Py_ssize_t start):
                 event.conn_epoch,
             ))
             session_id = 0
+            if event.kind == EVENT_SESSION_LOGGED_IN:  # The caller may add this session.
+                sessions = None
         elif event.kind < EVENT_TRADE and session_id:
             end = start + EVENT_BYTES
             if event.client_seq:
                 client_seq, conn_epoch = max(client_seq, event.client_seq), event.conn_epoch
         start += EVENT_BYTES
-    if end:
+    if end and (sessions is None or session_id in sessions):
         runs.append((0, session_id, first, end, client_seq, conn_epoch))
     return runs
 

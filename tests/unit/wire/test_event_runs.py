@@ -75,3 +75,14 @@ def test_one_session_in_a_row_is_one_run() -> None:
     heads = [(accepted, 2, 1, 1, 1), (trade, 0, 0, 0, 0), (accepted, 2, 2, 2, 1)]
     data = b"".join([HEAD.pack(*head) for head in heads])
     assert event_runs(data, 0) == [(0, 2, 0, len(data), 2, 1)]
+
+
+@given(st.lists(HEADS, max_size=20), st.sets(st.integers(0, 3)))
+def test_other_sessions_are_omitted_until_a_login(heads: list[Head], sessions: set[int]) -> None:
+    data = b"".join([HEAD.pack(*head) for head in heads])
+    expected, has_login = [], False
+    for run in event_runs(data, 0):
+        if run[0] or has_login or run[1] in sessions:
+            expected.append(run)
+        has_login |= run[0] == EventKind.SESSION_LOGGED_IN
+    assert event_runs(data, 0, dict.fromkeys(sessions)) == expected
