@@ -1,9 +1,47 @@
 # Describes an order without a ClOrdID, such as an OUCH order, by its number in its session.
 
+from cpython.mem cimport PyMem_Calloc, PyMem_Free
+
 from oms._core.layout.types cimport (
     ORD_STATUS_CANCELED, ORD_STATUS_EXPIRED, ORD_STATUS_FILLED, ORD_STATUS_NEW,
     ORD_STATUS_PARTIALLY_FILLED,
 )
+
+
+@cython.final
+cdef class UnnamedOrders:
+    cdef set order_ids
+    # This ring has the IDs in the order of their first reports, and 0 in an unused slot.
+    cdef uint64_t* ring
+    cdef size_t capacity, oldest
+
+    def __cinit__(self, size_t capacity=1 << 16):
+        if not capacity:
+            raise ValueError("the capacity must be positive")
+        self.order_ids, self.capacity = set(), capacity
+        self.ring = <uint64_t*> PyMem_Calloc(capacity, sizeof(uint64_t))
+        if self.ring == NULL:
+            raise MemoryError
+
+    def __dealloc__(self):
+        PyMem_Free(self.ring)
+
+    def __iter__(self):
+        return iter(self.order_ids)
+
+    def __contains__(self, bytes text):
+        if text is None or len(text) > 20 or not text.isdigit() or text.startswith(b"0"):
+            return False
+        return int(text) in self.order_ids
+
+    cpdef object add(self, uint64_t order_id):
+        cdef Py_ssize_t count = len(self.order_ids)
+        if order_id:
+            self.order_ids.add(order_id)
+        if len(self.order_ids) > count:
+            self.order_ids.discard(self.ring[self.oldest])
+            self.ring[self.oldest] = order_id
+            self.oldest = (self.oldest + 1) % self.capacity
 
 
 cdef void name_by_number(

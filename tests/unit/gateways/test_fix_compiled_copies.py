@@ -1,5 +1,6 @@
 """The compiled writer's drop copies equal Python's, live and resent, for random logs."""
 
+import random
 from collections import Counter
 from random import Random
 
@@ -7,7 +8,6 @@ import pytest
 
 from oms.bounds import EVENT_BYTES
 from oms.gateways.fix.copies import read_copies
-from oms.gateways.fix.logon import UnnamedOrders
 from oms.gateways.fix.order_sums import sums_at
 from oms.gateways.fix.outbound import Outbound
 from oms.link.directory import DirectoryIndex
@@ -15,7 +15,7 @@ from oms.link.window import LoggedIn
 from oms.messages.enums import EventFlag, EventKind
 from oms.messages.event_records import EVENT, lead_of, names_at, unpack_event, unpack_events
 from oms.reference.engine import Engine
-from oms.wire.fix_reports import originals
+from oms.wire.fix_reports import UnnamedOrders, originals
 from tests.properties.copying import CopyGenerator, LinkCopyGenerator
 from tests.properties.test_history import pack
 from tests.support.seeds import seed_of_this_run
@@ -77,7 +77,7 @@ def compare(data, offset, names, version, seen):
             written.append(live)
             seen["named" if names_at(events, at)[0] else "unnamed", EventKind(event.kind).name] += 1
             seen.update(["sums"] if sums_at(events, at) else [])
-    assert noted[0]._order_ids == noted[1]._order_ids
+    assert set(noted[0]) == set(noted[1])
     first, run = copies.last_out_seq - copies.many + 1, []
     following, _ = writer.write_run(data, offset, offset + EVENT_BYTES, first, run, time_ns)
     assert run == (written if len(written) == copies.many else [])
@@ -102,3 +102,14 @@ def test_both_writers_make_the_same_copies():
                 compare(data, offset, names, draw.choice(VERSIONS), seen)
     print(number, seen)
     assert seen.keys() == WANTED
+
+
+def test_the_last_reported_unnamed_orders_are_remembered():
+    draw, unnamed, reported = random.Random(1), UnnamedOrders(5), []
+    for order_id in draw.choices(range(12), k=200):
+        unnamed.add(order_id)
+        if order_id and order_id not in reported[-5:]:
+            reported.append(order_id)
+        assert {one for one in range(12) if b"%d" % one in unnamed} == set(reported[-5:])
+    for text in (None, b"", b"NONE", b"0%d" % reported[-1], b"+%d" % reported[-1], b"9" * 5_000):
+        assert text not in unnamed
