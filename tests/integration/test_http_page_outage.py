@@ -73,8 +73,7 @@ def test_the_cluster_page_needs_neither_a_login_nor_a_leader(venue, tmp_path):
         page.wait(lambda: not page.text("#age"))
         venue.kill("h1")
         page.wait(lambda: "the state of the nodes is unknown" in page.text("#summary"))
-        assert "leader" not in page.text("#cards")
-        page.wait(lambda: "leader" not in page.text("#nodes"))  # The status bar has its own timer.
+        assert "leader" not in page.text("#cards") + page.text("#nodes")
 
 
 def rejections_survive_a_reload(visit):

@@ -62,6 +62,11 @@ class Browser:
         while not what():
             assert time.monotonic() < until, self.text("body")
             time.sleep(0.05)
+        self.repaint()
+
+    def repaint(self) -> None:
+        """Bring all parts of the console to the same state, as each is painted by its own timer."""
+        self.run("document.dispatchEvent(new Event('visibilitychange'))")
 
     def center(self, selector: str) -> list[int]:
         """Scroll an element into view, and return the coordinates of its center."""

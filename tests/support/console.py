@@ -106,6 +106,7 @@ class Console:
         while (found := read() if callable(read) else self.text(read)) != wanted:
             assert time.monotonic() < deadline, f"found {found!r}, wanted {wanted!r}"
             time.sleep(0.03)
+        self.page.repaint()
 
     def expect_outcome(self, text):
         self.page.wait(lambda: text in self.text("#said"))

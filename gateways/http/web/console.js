@@ -105,6 +105,7 @@ matchMedia("(prefers-color-scheme: dark)").onchange = forgetInks;
 $("changePassword").onclick = openPasswordDialog;
 $("help").onclick = () => $("keys").showModal();
 addEventListener("hashchange", showPage);
+document.addEventListener("visibilitychange", showPage); // A hidden page is not painted.
 onSelectionChange(showPage); // Nothing of the previous selection stays on the screen.
 setInterval(() => {
   paint();
