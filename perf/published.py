@@ -29,7 +29,8 @@ RECORDINGS: Final = {
 }
 
 BENCHMARKS: Final = {
-    "production": [Command("bench_production.py", has_target=True, limit_s=900)],
+    "production": [Command("bench_production.py", has_target=True, limit_s=1_500)],
+    "open-orders": [Command("bench_open_orders.py", has_target=True, limit_s=900)],
     "quickfixj": [Command("peers/quickfixj.py", has_target=True, limit_s=1_200)],
     "aeron": [Command("peers/aeron.py", has_target=True, limit_s=900)],
     "exchange-core": [Command("peers/exchange_core.py")],
