@@ -40,7 +40,7 @@ from oms.lab.backtest.timeline import Timeline
 from oms.lab.backtest.undisturbed import Undisturbed
 from oms.lab.backtest.valuation import Contract
 from oms.lab.market import Market
-from oms.lab.tape import last_recorded_ns
+from oms.lab.tape import Rows, last_recorded_ns
 from oms.lab.trader import Trader
 from oms.lab.venue import Venue
 from oms.lab.wire import Latency, read_latency
@@ -268,8 +268,9 @@ class RecordedDay(Market):
         Returns:
             The result up to the current simulated time, for all users that you have logged in.
         """
-        run = run_of_events(self, self._report(), keeps_day=True)
-        warn_about_fills(self)
+        report, events = self._report()
+        run = run_of_events(self, events, report, keeps_day=True)
+        warn_about_fills(self, events)
         return run
 
     def strategy(self, user: str = GUEST, *, log: bool = True) -> Strategy:
@@ -369,15 +370,16 @@ class RecordedDay(Market):
             pass
         except Exception as error:
             if not is_lack_of_memory(error):
-                error.add_note(f"Backtest report up to {self._time_of_day()}:\n{self._report()}")
+                report, _ = self._report()
+                error.add_note(f"Backtest report up to {self._time_of_day()}:\n{report}")
             raise
         finally:
             self._venue.before_wait = None
         while not self.is_over:
             self.sleep(HOUR_S)
-        report = self._report()
-        attach_run(report, run_of_events(self, copy(report), keeps_day=False))
-        warn_about_fills(self)
+        report, events = self._report()
+        attach_run(report, run_of_events(self, events, copy(report), keeps_day=False))
+        warn_about_fills(self, events)
         return report
 
     def _end_if_over(self) -> None:
@@ -414,12 +416,14 @@ class RecordedDay(Market):
             The report up to the current simulated time, for all users that you have logged in. A
             `BacktestWarning` is issued for self-trades and for fills at an outdated price.
         """
-        report = self._report()
-        warn_about_fills(self)
+        report, events = self._report()
+        warn_about_fills(self, events)
         return report
 
-    def _report(self) -> Report:
+    def _report(self) -> tuple[Report, Rows]:
+        """Also return the own events, because finding them reads the events of the whole day."""
         with ReportingMemory():
             self._venue.check_log()
-            fills = fills_in(own_events(self.internals))
-            return report_of(self.internals, fills, Outcomes.in_log(self._venue.events.open()))
+            events = own_events(self.internals)
+            outcomes = Outcomes.in_log(self._venue.events.open())
+            return report_of(self.internals, fills_in(events), outcomes), events

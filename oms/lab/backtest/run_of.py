@@ -15,7 +15,7 @@ from oms.lab.backtest.doubtful_fills import fill_warnings
 from oms.lab.backtest.doubtful_orders import events_to_check, order_warnings
 from oms.lab.backtest.midpoints import UPDATE_NS_MAX, recorded_times
 from oms.lab.backtest.outcomes import Outcomes
-from oms.lab.backtest.own_events import fills_in, orders_in, own_events
+from oms.lab.backtest.own_events import fills_in, orders_in
 from oms.lab.backtest.run import Run
 from oms.lab.backtest.runner import Record, StrategyFunction
 from oms.lab.backtest.wrong_data import accepted_alarms
@@ -61,10 +61,10 @@ def run_of_record(
     return run
 
 
-def run_of_events(day: RecordedDay, report: Report, *, keeps_day: bool) -> Run:
-    """The run of all users that the program has logged in, up to now."""
+def run_of_events(day: RecordedDay, events: Rows, report: Report, *, keeps_day: bool) -> Run:
+    """The run of all users that the program has logged in, up to now, from `own_events`."""
     instruments, zone = priced_instruments(day), day.config.time_zone
-    events, opened_ns = own_events(day.internals), day.internals.undisturbed.start_ns
+    opened_ns = day.internals.undisturbed.start_ns
     span = _span(day, instruments, opened_ns, [int(events["timestamp_ns"].max(initial=0))])
     fills = fills_in(events)
     booked_ns = _booked_ns(day, fills)
@@ -76,9 +76,9 @@ def run_of_events(day: RecordedDay, report: Report, *, keeps_day: bool) -> Run:
     )  # fmt: skip
 
 
-def warn_about_fills(day: RecordedDay) -> None:
+def warn_about_fills(day: RecordedDay, events: Rows) -> None:
     """Issue the warnings about the fills and orders of all users that the program has logged in."""
-    for text in _fill_warnings_in(day, own_events(day.internals)):
+    for text in _fill_warnings_in(day, events):
         warnings.warn(text, BacktestWarning, stacklevel=_CALLER)
 
 
