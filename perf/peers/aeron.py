@@ -28,7 +28,7 @@ from perf.flows import members, readers
 from perf.flows.cases import Ratio, Round, judge, medians_by_case
 from perf.flows.member_rounds import BY_OUCH, MemberVenue
 from perf.flows.sessions import OuchClient
-from perf.flows.timed_rounds import Plans, TimedRound, paced_orders, warmed_up
+from perf.flows.timed_rounds import TimedRound, paced_orders, warmed_up
 from perf.peers import java_build
 from perf.peers.cluster import processes
 from perf.process_usage import cpu_ns
@@ -70,7 +70,7 @@ def main() -> int:
     if not java_build.has_tools():
         return 0
     gc.disable()  # The plans have many objects, which a collection would visit again and again.
-    plans, names, rounds = members.plans_of(options.orders), list(options.servers), list[Round]()
+    names, rounds = list(options.servers), list[Round]()
     with TemporaryDirectory() as folder:
         built = Path(folder)
         version, syncs = processes.build(built), sync_alone(built)
@@ -79,7 +79,7 @@ def main() -> int:
         for number in range(options.rounds):
             rounds.append({})
             for name in names:
-                with servers[name](plans, options.seconds) as server:
+                with servers[name](options) as server:
                     cases = measure(server, seed=options.seed + number)
                 rounds[-1] |= {f"{name}_{case}": run for case, run in cases.items()}
                 found = (f"{case}_{figure} {cases[case][figure]:.0f}" for case, figure in COMPARED)
@@ -97,6 +97,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=2, help="of each measurement at a rate")
     parser.add_argument("--orders", type=int, default=160_000, help="of a round at saturation")
+    parser.add_argument("--open-orders", type=int, default=members.OPEN_ORDERS, help="of Quorate")
     parser.add_argument("--seed", type=int, default=1, help="of the first round's request times")
     parser.add_argument("--servers", nargs="+", choices=[OURS, BESIDE, *CLUSTERS])
     parser.add_argument("--beside", type=build_folder, help="another checkout to compare with")
@@ -133,7 +134,8 @@ def ratios_for(servers: Sequence[str]) -> dict[str, Ratio]:
 
 
 @contextlib.contextmanager
-def quorate(build: Path, plans: Plans, seconds: float) -> Iterator[Server]:
+def quorate(build: Path, options: argparse.Namespace) -> Iterator[Server]:
+    book = members.book_of(options.orders, open_orders=options.open_orders, seed=options.seed)
     config = members.production_config()
     with started_venue(build, config) as started, contextlib.ExitStack() as stack:
         members.set_production_limits(started)
@@ -141,13 +143,15 @@ def quorate(build: Path, plans: Plans, seconds: float) -> Iterator[Server]:
         copies = stack.enter_context(readers.logged_on(venue.add_drop_copies()))
 
         def pace(rate: int, seed: int) -> Run:
-            return venue.pace(BY_OUCH, rate=rate, seconds=seconds, seed=seed, copies=copies)
+            sizes = {"seconds": options.seconds, "open_orders": options.open_orders}
+            return venue.pace(BY_OUCH, rate=rate, seed=seed, copies=copies, **sizes)
 
-        yield Server(pace, lambda: venue.saturate(BY_OUCH, plans, copies=copies))
+        yield Server(pace, lambda: venue.saturate_book(BY_OUCH, book, copies=copies))
 
 
 @contextlib.contextmanager
-def aeron(built: Path, name: str, plans: Plans, seconds: float) -> Iterator[Server]:
+def aeron(built: Path, name: str, options: argparse.Namespace) -> Iterator[Server]:
+    plans, seconds = members.plans_of(options.orders), options.seconds
     idle, is_synced = CLUSTERS[name]
     with (
         processes.running(built, idle=idle, is_synced=is_synced) as cluster,
