@@ -9,12 +9,12 @@ from functools import partial
 from itertools import repeat
 from typing import Final
 
+from oms.history.recent_results import RecentResults
 from oms.history.safe_text import date_text, utc_text
 from oms.messages import decimals
 
 Value = int | str | None
 _DIGITS: Final = 4
-_REPEATED_MAX: Final = 4_096  # A column keeps at most so many texts.
 _STRICT: Final = "the tables have no other type there"
 
 
@@ -53,36 +53,22 @@ def formatter(
     `digits` has the decimal places of each column's amounts, which are four by default.
     """
 
-    def column(kind: Holds, places: int) -> _Texts:
+    def column(kind: Holds, places: int) -> RecentResults[Value, str | None]:
         of_integer = _OF_INTEGERS.get(kind)
         if kind is Holds.AMOUNT:
             of_integer = partial(decimal_text, digits=places)
 
-        def convert(value: int | str) -> str:
+        def convert(value: Value) -> str | None:
+            if value is None:
+                return empty
             if of_integer is None:
-                return escape(str(value))
+                return str(value) if kind is Holds.NUMBER else escape(str(value))
             assert isinstance(value, int), _STRICT
             return of_integer(value)
 
-        return _Texts(str if kind is Holds.NUMBER else convert, empty)
+        return RecentResults(convert)
 
+    # Most values repeat, and then need no Python code.
     columns = list(map(column, kinds, digits or repeat(_DIGITS), strict=False))
-    return lambda row: list(map(_look_up, columns, row, strict=True))
-
-
-class _Texts(dict[Value, str | None]):
-    """The texts of a column's recent values. Most values repeat, and then need no Python code."""
-
-    __slots__ = ("_convert", "_empty")
-
-    def __init__(self, convert: Callable[[int | str], str], empty: str | None) -> None:
-        self._convert, self._empty = convert, empty
-
-    def __missing__(self, value: Value) -> str | None:
-        if len(self) >= _REPEATED_MAX:
-            self.clear()
-        text = self[value] = self._empty if value is None else self._convert(value)
-        return text
-
-
-_look_up: Final = _Texts.__getitem__
+    look_up = RecentResults.__getitem__
+    return lambda row: list(map(look_up, columns, row, strict=True))

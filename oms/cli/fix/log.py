@@ -2,8 +2,7 @@
 
 import sys
 from datetime import UTC, tzinfo
-from functools import cache, lru_cache
-from itertools import starmap
+from functools import cache
 from pathlib import Path
 from typing import Annotated, Final
 
@@ -31,14 +30,15 @@ from oms.config.fix_file import read_fix_settings
 from oms.datadir.folder import open_folder, settings_in_force
 from oms.errors import InvalidArgument
 from oms.gateways.fix.listing import Listing
+from oms.history.recent_results import RecentResults
 from oms.history.safe_text import date_text, utc_text
 from oms.messages import views
 from oms.messages.enums import FixVersion, Protocol
 from oms.messages.fix_versions import parse_version
 from oms.node.event_file import EventFile
+from oms.wire.fix import Field
 
 _READ: Final = "docs/logs.md, FIX messages"
-_REPEATED_FIELDS_MAX: Final = 4_096
 
 
 class MessageFilter(msgspec.Struct, frozen=True):
@@ -237,12 +237,12 @@ class _Printer:
             message.number,
             kind,
             names.of_messages.get(kind, ""),
-            list(starmap(names.field_line, message.body)) if is_json else [],
+            list(map(names.field_line, message.body)) if is_json else [],
         )
         if is_json:
             text = self._encode(line).decode()
         else:
-            text = line_text(line, list(starmap(names.field_text, message.body)), self._times)
+            text = line_text(line, list(map(names.field_text, message.body)), self._times)
         sys.stdout.write(f"{text}\n")
 
 
@@ -251,12 +251,14 @@ class _Names:
 
     def __init__(self, begin_string: bytes) -> None:
         self._of_fields, self.of_messages = names_of_tags(SPOKEN[begin_string])
-        cached = lru_cache(maxsize=_REPEATED_FIELDS_MAX)
-        self.field_line = cached(self._describe)
-        self.field_text = cached(lambda *field: field_text(self._describe(*field)))
+        self.field_line = RecentResults(self._describe).__getitem__
+        self.field_text = RecentResults(self._text).__getitem__
 
-    def _describe(self, raw_tag: bytes, raw_value: bytes) -> FieldLine:
-        tag, value = raw_tag.decode(), raw_value.decode("latin-1")
+    def _text(self, field: Field) -> str:
+        return field_text(self._describe(field))
+
+    def _describe(self, field: Field) -> FieldLine:
+        tag, value = field[0].decode(), field[1].decode("latin-1")
         return FieldLine(int(tag), self._of_fields.get(tag, ""), value, meaning(tag, value))
 
 

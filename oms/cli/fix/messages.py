@@ -38,6 +38,7 @@ SPOKEN: Final = VERSIONS  # by FIX 8
 TIME_DIGITS: Final = 3  # if none are agreed
 _PLAIN_FIELD: Final = re.compile(rb"([^=]++)=([^\x01]*+)\x01")  # A report has no data field.
 _HEADER_FIELDS: Final = 7  # These are the tags 8, 9, 35, 34, 49, 52 and 56.
+_ECHOES: Final = ("ECHO", "ECHO_MORE")
 _NUMBER_TIME: Final = pick("out_seq", "timestamp_ns")
 _ANSWERS_TO_LOGONS: Final = frozenset((EventKind.SESSION_LOGGED_IN, EventKind.LOGON_REJECTED))
 _LOGIN: Final = pick("reason", "client_seq", "qty")  # Opening, nonce, client's last MsgSeqNum
@@ -185,7 +186,7 @@ class Speaker:
         """Like the gateway, prefer the compiled writer, which accepts only ordinary reports."""
         writer = None if is_carried(data, offset) else self._plain[begin_string].at(time_ns)
         if writer and (plain := writer.write(data, offset, time_ns)):
-            return b"8", _PLAIN_FIELD.findall(plain)[_HEADER_FIELDS:-1]
+            return b"8", _PLAIN_FIELD.findall(plain.split(b"\x01", _HEADER_FIELDS)[-1])[:-1]
         return message_of(self._reporters[begin_string], data, offset)
 
     def _logon_answer(
@@ -320,7 +321,7 @@ def _by_role(names: list[CommandText]) -> dict[str, dict[str, Value]]:
 
 
 def _echo(leads: dict[str, dict[str, Value]]) -> bytes:
-    return b"".join(_text(leads.get(role, {}), "client_order_id") for role in ("ECHO", "ECHO_MORE"))
+    return b"".join([_text(leads[role], "client_order_id") for role in _ECHOES if role in leads])
 
 
 def _text(fields: dict[str, Value], key: str) -> bytes:
