@@ -42,12 +42,7 @@ class Done(NamedTuple):
 
 def measure_commands(*, rounds: int, seed: int, beside: Path | None) -> dict[str, object]:
     """Return the figures of each command for each input. Raises: NoFigure."""
-    config, count = members.production_config(), len(members.MEMBERS)
-    # A plan depends on the member's number only for its random numbers, its side and its neighbor.
-    plans = [
-        members.plan_member(seed * count + member, _ORDERS_PER_PLAN // count)
-        for member in range(count)
-    ]
+    config, plans = members.production_config(), members.plans_of(_ORDERS_PER_PLAN, seed=seed)
     builds = [OWN] if beside is None else [OWN, beside]
     figures: dict[str, object] = {}
     with started_venue(OWN, config) as venue, contextlib.ExitStack() as stack:

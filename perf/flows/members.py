@@ -80,9 +80,9 @@ def set_production_limits(venue: LocalVenue, *, max_open_orders: int = 10_000) -
         venue.administrator.set_bands(symbol, static=1_000, dynamic=500, seconds=60)
 
 
-def plans_of(orders: int) -> Plans:
+def plans_of(orders: int, *, seed: int = 0) -> Plans:
     """Return plans with about this many new orders, which begin and end with empty books."""
-    planners = _planners(FEW_OPEN_ORDERS, seed=0)
+    planners = _planners(FEW_OPEN_ORDERS, seed=seed)
     for planner in planners:
         planner.trade(orders)
         planner.cancel_all()
