@@ -4,7 +4,7 @@ from oms.messages.enums import Side
 from oms.messages.link import GetAccount
 from tests.support.documented import check
 from tests.unit.gateways import alpaca_trading_table as table
-from tests.unit.gateways.alpaca_trader import AlpacaTrader, column, values
+from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, AlpacaTrader, column, values
 from tests.unit.gateways.served_api import play
 from tests.unit.gateways.test_alpaca_classes import listen, received
 from tests.unit.gateways.test_alpaca_stream import connect
@@ -101,7 +101,7 @@ def test_a_position_excludes_fills_that_happen_while_the_node_is_asked(monkeypat
         bot, answer, unseen = AlpacaTrader(served), served.venue._answer, [2, 3]
 
         def trade_before_answering(node_id, request):
-            while isinstance(request, GetAccount) and unseen:
+            while isinstance(request, GetAccount) and request.account_id == ACCOUNT_ID and unseen:
                 bot.market.enter("OAK", (Side.BUY, unseen.pop(0), "101"))
             return answer(node_id, request)
 

@@ -11,7 +11,7 @@ from oms.grpc import quorate_pb2 as pb
 from oms.messages.link import GetAccount
 from tests.support.link_venue import NODES
 from tests.unit.gateways import served_api, test_alpaca_stream, test_binance_stream
-from tests.unit.gateways.alpaca_trader import AlpacaTrader
+from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, AlpacaTrader
 from tests.unit.gateways.test_alpaca_classes import listen
 from tests.unit.grpc import served_grpc
 
@@ -58,7 +58,7 @@ def test_streams_end_while_their_next_message_waits_for_a_node(monkeypatch):
         answer = venue._answer
 
         def reject_accounts(node_id, request):
-            if not isinstance(request, GetAccount):
+            if not isinstance(request, GetAccount) or request.account_id != ACCOUNT_ID:
                 return answer(node_id, request)
             is_waiting.set()
             return [b"0", b"\x91\xa0"]
