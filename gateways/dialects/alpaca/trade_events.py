@@ -193,12 +193,13 @@ async def _only(message: bytes) -> AsyncIterator[bytes]:
 
 
 async def _stream_trade_events(request: DialectRequest) -> StreamedResponse:
-    account = queries.own_account(request)
-    channel = await request.call.venue.account_channel(request.call.asker, account)
+    venue, account = request.call.venue, queries.own_account(request)
+    with venue.entries.behind_subscription(venue.names.account_id(account)):
+        channel = await venue.account_channel(request.call.asker, account)
     span = await _read_span(request, channel)
     response = StreamedResponse(_EventSource(request, channel, span).start)
     if "since" in request.parameters and channel.seq:
-        upcoming = channel.seq + 1, request.call.venue.requests.log_ns()
+        upcoming = channel.seq + 1, venue.requests.log_ns()
         first_seq, first_ns = next(iter(await _numbers_and_times(channel, 1)), upcoming)
         if first_seq > 1 and span.since_ns < first_ns:
             text = f"events before {write_time(first_ns)} are no longer kept"

@@ -6,13 +6,15 @@ import json
 import msgspec
 import pytest
 
-from oms.gateways.api import channel_load, entries
+from oms.gateways.api import channel_load, entries, venue
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.questions import Questions
 from oms.gateways.api.repeats import REPEATED_WITHIN_S
 from oms.gateways.api.requests import Requests
 from oms.messages.enums import Side
 from tests.unit.gateways import test_alpaca, test_binance
+from tests.unit.gateways.alpaca_trader import AlpacaTrader
+from tests.unit.gateways.readers import PASSWORD, add_users
 from tests.unit.gateways.served_api import order, play
 from tests.unit.gateways.traded_market import TradedMarket
 
@@ -137,6 +139,48 @@ def test_an_order_does_not_overtake_a_subscription(nodes):
             assert (await entry).status == 201
             assert json.loads(await stream.recv())["seq"] == str(ORDER_COUNT)
             assert json.loads(await stream.recv())["order"]["client_order_id"] == "a"
+
+    play(scenario)
+
+
+def test_an_order_does_not_overtake_a_request_for_server_sent_events(nodes):
+    async def scenario(api):
+        bot, is_loading, resumed = AlpacaTrader(api), asyncio.Event(), asyncio.Event()
+        bot.market.enter("OAK", *[(Side.SELL, 1, "105")] * ORDER_COUNT)
+
+        async def pause():
+            is_loading.set()
+            await resumed.wait()
+
+        async def first_event():
+            async with bot.events() as stream:
+                return (await stream.take(1))[0]
+
+        nodes.interruptions = [pause]
+        event = asyncio.ensure_future(first_event())
+        await is_loading.wait()
+        entry = asyncio.ensure_future(bot.enter(qty=1, limit_price=98))
+        await asyncio.wait([entry], timeout=0.1)
+        resumed.set()
+        assert (await event)["order"]["id"] == (await entry)["id"]
+
+    play(scenario)
+
+
+def test_a_role_with_many_accounts_finds_a_new_order_during_a_load(nodes, monkeypatch):
+    monkeypatch.setattr(venue, "SEARCHED_ACCOUNTS_MAX", 2)
+
+    async def scenario(api):
+        add_users(api.venue)
+        await busy_market(api)
+        resumed = asyncio.Event()
+        nodes.interruptions = [resumed.wait]
+        entered = (await api.call("POST", "/v1/orders", order("a"))).body
+        await api.log_in("AUDIT", PASSWORD)
+        found = asyncio.ensure_future(api.call("GET", f"/v1/orders/{entered['order_id']}"))
+        await asyncio.wait([found], timeout=0.1)
+        resumed.set()
+        assert (await found).body == entered
 
     play(scenario)
 
