@@ -179,7 +179,10 @@ def _add_order(line: EventLine, event: Event, data: bytes, offset: int, scale: i
 def _add_state(line: EventLine, event: Event, data: bytes, offset: int, scale: int) -> None:
     """Add the state of the order after the event."""
     leaves = event.leaves_qty
-    if event.kind != _EXECUTED or read_event(data, offset)[1] is not None:
+    is_unnamed_fill = event.kind in FILLS and read_event(data, offset)[1] is None
+    if is_unnamed_fill and event.kind != _EXECUTED:
+        return  # The bust of an OUCH order has no open quantity.
+    if not is_unnamed_fill:
         order = order_after(event, data, offset)
         leaves, line.client_order_id = order.leaves, order.client_order_id
     if event.kind != _CANCEL_REJECTED:
