@@ -30,6 +30,7 @@ from perf.process_usage import cpu_ns, pss_mib
 from perf.started_venue import started_venue
 
 SYMBOL: Final = members.SYMBOLS[0]  # The split concerns this instrument.
+SPLIT_ORDERS: Final = 8_000  # The venue splits no instrument with many more open orders.
 MIDDLE_PRICE: Final = 100_0000
 RATIOS: Final = {
     "mass_cancel": Ratio("cpu_s", "mass_cancel", "entry", 1.5),
@@ -88,9 +89,10 @@ def main() -> int:
 def play(traders: MemberVenue, orders: int) -> Round:
     steps, administrator = Steps(traders), traders.venue.administrator
     cancel = partial(administrator.cancel, everything=True)
+    auctioned, *others = members.SYMBOLS[1:]
 
-    def enter(symbols: list[str], *, ticks: int = -1) -> Callable[[], object]:
-        plans = [resting(member, orders, symbols, ticks) for member in range(len(members.MEMBERS))]
+    def enter(symbols: list[str], *, ticks: int = -1, count: int = orders) -> Callable[[], object]:
+        plans = [resting(member, count, symbols, ticks) for member in range(len(members.MEMBERS))]
         return partial(traders.saturate, BY_OUCH, plans)
 
     def restart() -> None:
@@ -106,10 +108,10 @@ def play(traders: MemberVenue, orders: int) -> Round:
     steps.measure("entry_before_restart", enter(members.SYMBOLS))
     steps.measure("restart", restart)
     steps.measure("cancel_after_restart", cancel)
-    steps.measure("entry_before_split", enter(members.SYMBOLS))
+    steps.measure("entry_before_split", enter(others))
+    enter([SYMBOL], count=min(orders, SPLIT_ORDERS))()
     steps.measure("split", split)
     steps.measure("cancel_after_split", cancel)
-    auctioned, *others = members.SYMBOLS[1:]
     administrator.set_phase(auctioned, "OPENING_AUCTION")
     steps.measure("crossing_entry", enter([auctioned], ticks=1))
     steps.measure("auction", partial(administrator.set_phase, auctioned, "CONTINUOUS"))

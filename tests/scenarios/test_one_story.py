@@ -156,7 +156,8 @@ def compare_log(
             name = words.text(names_at(data, offset)[0].client_order_id)  # of a cancel request
         assert line.client_order_id == name
         is_bust = event.kind == EventKind.TRADE_BUSTED  # without an id it has no other fields
-        assert line.open_quantity == ("" if is_bust and not now.order.is_named else today.leaves_qty)
+        is_unknown = is_bust and not now.order.is_named
+        assert line.open_quantity == ("" if is_unknown else today.leaves_qty)
 
 
 FIX_OF = {b"37": "order_id", b"38": "order_qty", b"14": "cum_qty", b"151": "leaves_qty"}
