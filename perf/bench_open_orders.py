@@ -11,6 +11,7 @@ import argparse
 import contextlib
 import gc
 import sys
+import time
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
@@ -31,6 +32,7 @@ from perf.started_venue import started_venue
 
 SYMBOL: Final = members.SYMBOLS[0]  # The split concerns this instrument.
 SPLIT_ORDERS: Final = 8_000  # The venue splits no instrument with many more open orders.
+IDLE_NS_PER_S: Final = 30_000_000
 MIDDLE_PRICE: Final = 100_0000
 RATIOS: Final = {
     "mass_cancel": Ratio("cpu_s", "mass_cancel", "entry", 1.5),
@@ -57,6 +59,7 @@ class Steps:
         self._traders.wait_until_idle()
         if self._history() != pid:
             pid, before_ns = self._history(), 0
+            wait_for_checksums(pid)
         run: Run = {"cpu_s": (cpu_ns(pid) - before_ns) / 1e9, "memory_mib": pss_mib(pid)}
         progress(f"{name}: {run['cpu_s']:.1f} s, {run['memory_mib']:.0f} MiB")
         self.played[name] = run
@@ -65,6 +68,14 @@ class Steps:
         if not (pid := self._traders.venue.pids()[HISTORY]):
             raise NoFigure("the process `history` has ended")
         return pid
+
+
+def wait_for_checksums(pid: int) -> None:
+    """A new `history` process verifies the whole database in its pauses."""
+    before_ns = 0
+    while (now_ns := cpu_ns(pid)) - before_ns > IDLE_NS_PER_S:
+        before_ns = now_ns
+        time.sleep(1)
 
 
 def main() -> int:
