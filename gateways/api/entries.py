@@ -40,7 +40,7 @@ class Entries:
         # By account ID, a trading day's first event and whether orders may overtake on that day.
         self._verdicts: dict[int, tuple[int, bool]] = {}
         self._turns = defaultdict[int, asyncio.Lock](asyncio.Lock)
-        self._subscribers = Counter[int]()  # They wait for the load of an account.
+        self._subscribers = Counter[int]()  # These subscribers wait for an account's load.
 
     @contextmanager
     def behind_subscription(self, account_id: int) -> Iterator[None]:
