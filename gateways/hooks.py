@@ -1,28 +1,19 @@
 """The points at which a test venue changes what a gateway does.
 
-The classes here are the defaults, which change nothing. `gateways/testvenue` overrides them. Most
-hooks run once, when a server or a connection is created, so they cost an order nothing.
+The methods here are the defaults, which change nothing. `gateways/testvenue` overrides them. Most
+hooks run once, when a server or a connection is created, so they cost an order nothing. The
+directories `api`, `http` and `grpc` each add their own hooks, in a file of the same name.
 """
 
-import contextlib
-from typing import TYPE_CHECKING, Final, Literal
+from typing import TYPE_CHECKING, Final
 
 if TYPE_CHECKING:
     import asyncio
-    from collections.abc import Callable, Sequence
+    from collections.abc import Callable
 
-    from grpc.aio import ServicerContext
-    from starlette.types import Receive, Scope, Send
-
-    from oms.gateways.api.calls import Route
-    from oms.gateways.api.service import ApiService
-    from oms.gateways.dialects.table import Dialect
-    from oms.gateways.http.protocol import LatestRequest
     from oms.link.commands import VenueLink
     from oms.messages.commands import OrderCommand
     from oms.messages.views import Directory
-
-DemoControl = Literal["demo-audit", "demo-last-kill", "demo-kill"]
 
 
 class Hooks:
@@ -71,72 +62,5 @@ class Hooks:
         del session_id
         return False
 
-    # ---- HTTP and gRPC
-
-    def use_api(self, service: ApiService) -> None:
-        """Receive the API before any of the following hooks is called."""
-
-    def wrap_route(self, route: Route) -> Route:
-        return route
-
-    def wrap_dialect(self, dialect: Dialect) -> Dialect:
-        return dialect
-
-    def extra_routes(self) -> Sequence[Route]:
-        return ()
-
-    def wrap_http_transport(
-        self, transport: asyncio.Transport, latest: LatestRequest
-    ) -> asyncio.Transport:
-        del latest
-        return transport
-
-    def wrap_messages(self, scope: Scope, receive: Receive, send: Send) -> tuple[Receive, Send]:
-        del scope
-        return receive, send
-
-    async def ask_demo(self, control: DemoControl, scope: Scope) -> bytes:
-        """Return the JSON response of `/v1/demo`. Raises: Refusal.
-
-        Without a demo it is null, because a browser would report a 404 in its own console.
-        """
-        del control, scope
-        return b"null"
-
-    async def before_grpc_response(
-        self, session_of: Callable[[], int], context: ServicerContext
-    ) -> None:
-        """Delay or abort a unary call. `session_of` returns 0 if the caller is unknown."""
-
-    def grpc_stream(self, session_id: int, context: ServicerContext) -> StreamOutlet:
-        del session_id
-        return StreamOutlet(context)
-
 
 NO_HOOKS: Final = Hooks()
-
-
-class StreamOutlet:
-    """Writes the messages of one streaming gRPC call."""
-
-    def __init__(self, context: ServicerContext) -> None:
-        self._context = context
-
-    def connected(self, end_call: Callable[[], None]) -> contextlib.AbstractContextManager[None]:
-        """Enclose the time in which the call is open. `end_call` ends its loop of writes."""
-        del end_call
-        return contextlib.nullcontext()
-
-    def with_fault(
-        self, command: OrderCommand, withdraw: Callable[[], None]
-    ) -> tuple[OrderCommand, bool]:
-        """Return the command to submit, and whether to hide its outcome. Raises: Refusal."""
-        del withdraw
-        return command, False
-
-    async def write(self, message: bytes, *, is_response: bool = False) -> None:
-        del is_response
-        await self._context.write(message)
-
-    async def abort_if_cut(self) -> None:
-        """Abort the call if a fault has ended it."""

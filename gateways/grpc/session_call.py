@@ -9,9 +9,9 @@ from typing import Final
 from oms.gateways.api.client_stream import ClientStream
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream_end import End
+from oms.gateways.grpc.hooks import StreamOutlet
 from oms.gateways.grpc.refusals import shortened
 from oms.gateways.grpc.trade_messages import event_of
-from oms.gateways.hooks import StreamOutlet
 from oms.grpc import quorate_pb2 as pb
 from oms.wire.protobuf_writer import repeated
 

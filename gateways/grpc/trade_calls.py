@@ -14,10 +14,10 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.api.stream import Streams
 from oms.gateways.api.stream_end import End
 from oms.gateways.grpc.calls import caller, end_stream, first_message, refuse
+from oms.gateways.grpc.hooks import GrpcHooks, StreamOutlet
 from oms.gateways.grpc.previous_day import PreviousDay
 from oms.gateways.grpc.trade import Trade
 from oms.gateways.grpc.trade_login import read_login
-from oms.gateways.hooks import Hooks, StreamOutlet
 from oms.grpc import quorate_pb2 as pb
 from oms.link.commands import VenueLink
 
@@ -27,7 +27,7 @@ NAME: Final = f"/{pb.DESCRIPTOR.services_by_name['Quorate'].full_name}/Trade"
 class Trades:
     """All open calls of `Trade`."""
 
-    def __init__(self, shared: Shared, streams: Streams, link: VenueLink, hooks: Hooks) -> None:
+    def __init__(self, shared: Shared, streams: Streams, link: VenueLink, hooks: GrpcHooks) -> None:
         self._shared = shared
         self._streams = streams
         self._link = link

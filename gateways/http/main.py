@@ -14,6 +14,7 @@ from oms.gateways import process
 from oms.gateways.api.own_key import OwnKey
 from oms.gateways.api.process import ApiProcess
 from oms.gateways.http.admin.performing import HostFacts
+from oms.gateways.http.hooks import NO_HTTP_HOOKS, HttpHooks
 from oms.gateways.http.server import HttpServer
 from oms.link.directory import DirectoryIndex
 from oms.runtime.process_log import Log
@@ -23,6 +24,7 @@ class Gateway(ApiProcess):
     """Its clients are browsers and programs."""
 
     provokes = "http"
+    hooks: HttpHooks = NO_HTTP_HOOKS
 
     def __init__(self, settings: GatewaySettings, log: Log) -> None:
         super().__init__(settings, log)

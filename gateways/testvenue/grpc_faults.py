@@ -16,7 +16,7 @@ from grpc.aio import ServicerContext
 from oms.gateways.api.calls import Route
 from oms.gateways.api.problems import CODES, Refusal
 from oms.gateways.api.service import ApiService
-from oms.gateways.hooks import StreamOutlet
+from oms.gateways.grpc.hooks import GrpcHooks, StreamOutlet
 from oms.gateways.testvenue.api_faults import INJECTED, with_faults
 from oms.gateways.testvenue.faults import FaultInjector, SessionOf
 from oms.gateways.testvenue.hooks import FaultHooks
@@ -31,7 +31,7 @@ from oms.testvenue.faults.responses import Passed
 _CLOSED: Final = "injected fault; the connection was closed"
 
 
-class GrpcFaultHooks(FaultHooks):
+class GrpcFaultHooks(FaultHooks, GrpcHooks):
     """Attaches fault injection to a gRPC gateway."""
 
     reasons = CODES

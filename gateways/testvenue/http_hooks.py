@@ -13,8 +13,8 @@ from oms.gateways.api.calls import Route
 from oms.gateways.api.problems import CODES, Refusal
 from oms.gateways.api.service import ApiService
 from oms.gateways.dialects.table import Dialect
-from oms.gateways.hooks import DemoControl
 from oms.gateways.http.endpoint import login_of
+from oms.gateways.http.hooks import DemoControl, HttpHooks
 from oms.gateways.http.protocol import LatestRequest
 from oms.gateways.testvenue.connection_faults import ConnectionFaults
 from oms.gateways.testvenue.control_client import ControlClient
@@ -29,7 +29,7 @@ from oms.timetable import paper_days
 DEMO_TIMEOUT_S: Final = 2.0
 
 
-class HttpFaultHooks(FaultHooks):
+class HttpFaultHooks(FaultHooks, HttpHooks):
     """A venue on several hosts has faults, but no control process."""
 
     reasons = CODES

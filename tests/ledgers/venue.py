@@ -19,8 +19,8 @@ from oms.admin.session import AdminSession
 from oms.config import CapacityConfig, GatewaySettings, InstrumentConfig, VenueConfig, load
 from oms.gateways.binary.main import Gateway as OuchGateway
 from oms.gateways.fix.main import Gateway as FixGateway
+from oms.gateways.grpc.hooks import NO_GRPC_HOOKS
 from oms.gateways.grpc.trade_calls import Trades
-from oms.gateways.hooks import NO_HOOKS
 from oms.gateways.http.main import Gateway as HttpGateway
 from oms.local.new_venue import format_folder
 from oms.local.venue_host import api_secrets_in
@@ -67,7 +67,7 @@ class ApiGateway(HttpGateway):
 
     def make_service(self, directory: Any) -> Any:
         service = super().make_service(directory)
-        self.trades = Trades(service.shared, service.streams, self.link, NO_HOOKS)
+        self.trades = Trades(service.shared, service.streams, self.link, NO_GRPC_HOOKS)
         return service
 
 

@@ -20,8 +20,8 @@ from oms.admin.operation import ApiSecrets
 from oms.gateways.api.past_days import NO_TABLES
 from oms.gateways.api.service import ApiService
 from oms.gateways.certificate import Certificate
-from oms.gateways.hooks import NO_HOOKS, Hooks
 from oms.gateways.http.admin.performing import HostFacts
+from oms.gateways.http.hooks import NO_HTTP_HOOKS, HttpHooks
 from oms.gateways.http.server import HttpServer
 from oms.messages.admin_commands import OpenSession, SetPhase
 from oms.messages.commands import Login
@@ -195,7 +195,7 @@ def make_service(venue: LinkVenue, log: io.StringIO, rates: dict[str, int] = RAT
 
 async def serve(
     venue: LinkVenue, log: io.StringIO, *, rates: dict[str, int] = RATES,
-    tls: Certificate | None = None, hooks: Hooks = NO_HOOKS,
+    tls: Certificate | None = None, hooks: HttpHooks = NO_HTTP_HOOKS,
 ) -> HttpServer:  # fmt: skip
     """A gateway that listens."""
     service = make_service(venue, log, rates)
@@ -217,7 +217,7 @@ async def serve(
 
 def play(
     scenario: Scenario, *, rates: dict[str, int] = RATES, tls: Certificate | None = None,
-    hooks: Hooks = NO_HOOKS,
+    hooks: HttpHooks = NO_HTTP_HOOKS,
 ) -> None:  # fmt: skip
     """Run a scenario on uvloop."""
 

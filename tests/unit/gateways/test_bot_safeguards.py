@@ -16,7 +16,7 @@ from websockets.exceptions import ConnectionClosed, InvalidStatus
 from oms.gateways.api.problems import Refusal
 from oms.gateways.dialects.alpaca import fractional_orders
 from oms.gateways.dialects.table import DialectRequest
-from oms.gateways.hooks import NO_HOOKS
+from oms.gateways.http.hooks import NO_HTTP_HOOKS
 from oms.messages import admin_commands as ac
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, AlpacaTrader
 from tests.unit.gateways.binance_client import call, other_enters, send, user_stream
@@ -41,7 +41,7 @@ def is_safe(request):
 
 @pytest.fixture
 def hooks(tmp_path, is_safe):
-    return NO_HOOKS if is_safe else hooks_in(tmp_path)
+    return NO_HTTP_HOOKS if is_safe else hooks_in(tmp_path)
 
 
 async def order_count(served):

@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import astuple
 
 from oms.admin.limits_and_fees import set_collateral
-from oms.gateways.hooks import NO_HOOKS
+from oms.gateways.http.hooks import NO_HTTP_HOOKS
 from oms.messages import admin_commands as ac
 from tests.unit.gateways import binance_client as binance
 from tests.unit.gateways.administered_api import play_administered
@@ -147,4 +147,4 @@ def test_only_a_test_venue_rejects_reversals(status, tmp_path):
         await bot.call("PATCH", f"/orders/{stop['id']}", status, qty=11)
         await bot.call("DELETE", "/positions/OAK", status)
 
-    play(scenario, hooks=hooks_in(tmp_path) if status == 403 else NO_HOOKS)
+    play(scenario, hooks=hooks_in(tmp_path) if status == 403 else NO_HTTP_HOOKS)
