@@ -23,11 +23,11 @@ RELEASED = [
 ]
 # systemd units and running processes of the previous release start these by name.
 STARTED_MODULES = [
-    "oms.cli.control",
+    "oms.local.companions.control",
     "oms.cli.main",
-    "oms.cli.report_keeper",
-    "oms.cli.up_counterparty",
-    "oms.cli.up_robots",
+    "oms.local.companions.report_keeper",
+    "oms.local.companions.counterparty",
+    "oms.local.companions.robots",
     *(f"oms.gateways.{one}.main" for one in ("binary", "fix", "fix_md", "grpc", "http", "itch")),
     "oms.node.main",
     "oms.service.main",

@@ -23,7 +23,7 @@ from oms.runtime.process_log import Log
 PAUSE_MIN_S: Final = 1.0
 PAUSE_MAX_S: Final = 60.0
 RECOVERED_S: Final = 10.0  # A child that has run for so long no longer counts as failing.
-_MODULE: Final = "oms.cli.gateway_history"
+_MODULE: Final = "oms.local.companions.gateway_history"
 
 
 class HistoryWriter:

@@ -19,11 +19,11 @@ from oms.backup.missing import missing_in
 from oms.backup.other_hosts import lacking_files
 from oms.backup.selection import ROBOTS_FILE, ROBOTS_OMITTED
 from oms.backup.source import current_status, most_advanced, rank_of
-from oms.cli.node_folders import chosen_nodes, present_nodes
 from oms.cli.progress import progress
 from oms.datadir.saved_passwords import LOGINS_FILE
 from oms.errors import InvalidArgument, StorageError
 from oms.history.safe_text import local_text
+from oms.local.node_folders import chosen_nodes, present_nodes
 from oms.local.venue import LocalVenue
 from oms.messages.link import log_time_ns
 from oms.node.snapshot_shelf import NodeFolder, stopped

@@ -10,7 +10,6 @@ import typer
 from oms.admin.requests import NoAnswer, NodeRequests, RequestRefused
 from oms.cli.line_times import venue_zone
 from oms.cli.log.directory import open_log
-from oms.cli.node_folders import chosen_nodes
 from oms.cli.options import Data, Folder, JsonLines
 from oms.cli.progress import progress
 from oms.cli.tables import print_tables, table
@@ -18,6 +17,7 @@ from oms.cli.up_service import services_files
 from oms.config import SettingsError
 from oms.errors import CommandRejected, OutcomeUnknown
 from oms.history.safe_text import local_text
+from oms.local.node_folders import chosen_nodes
 from oms.local.venue import LocalVenue
 from oms.messages import link
 from oms.node import skip_orders, snapshot_shelf

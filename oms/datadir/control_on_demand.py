@@ -11,7 +11,7 @@ from oms.config.venue_kind import is_test_venue
 from oms.datadir.folder import is_of_several
 from oms.datadir.processes import CONTROL, Processes, Program
 
-_MODULE: Final = "oms.cli.control"
+_MODULE: Final = "oms.local.companions.control"
 
 
 def is_offered(data: Path) -> bool:

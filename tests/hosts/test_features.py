@@ -14,12 +14,12 @@ import grpc
 import pytest
 
 from oms.admin.requests import NoAnswer
-from oms.cli.report.source import VenueLog
 from oms.client import FeedReader
 from oms.client.blocking import Client
 from oms.datadir.ports import free_ports
 from oms.grpc import quorate_pb2 as q
 from oms.grpc.quorate_pb2_grpc import QuorateStub
+from oms.local.companions.log_source import VenueLog
 from oms.local.venue import LocalVenue
 from oms.wire.fix_values import write_time
 from tests.hosts.loopback_site import PATIENCE_S, Site, until

@@ -15,11 +15,11 @@ import pytest
 from typer.testing import CliRunner
 
 from oms.cli.main import app
-from oms.cli.report.source import VenueLog
 from oms.client.blocking import Client
 from oms.config import SettingsError
 from oms.datadir.cluster_file import PORTS_OF_NODE
 from oms.datadir.ports import bind_error, free_ports
+from oms.local.companions.log_source import VenueLog
 from oms.local.venue import LocalVenue
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]

@@ -45,7 +45,7 @@ def test_reports_survive_a_killed_writer_a_rebuild_and_a_power_cut(machines):  #
     venue.follow("Set up three hosts", options="--gateway h1=host4:9443")
     assert trade_and_report(venue, 1) == [1]
 
-    pid = int(host.type("pgrep -u quorate -f 'oms[.]cli[.]gateway_history'"))
+    pid = int(host.type("pgrep -u quorate -f 'oms[.]local[.]companions[.]gateway_history'"))
     assert "quorate-gateway@h1.service" in host.type(f"cat /proc/{pid}/cgroup")
     host.type(f"kill -KILL {pid}")
     assert trade_and_report(venue, 2) == [1, 2]

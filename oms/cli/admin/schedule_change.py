@@ -12,9 +12,9 @@ from oms.admin.names import BLANKS
 from oms.cli import up_service
 from oms.cli.admin.administrator import administrator
 from oms.cli.log.directory import directory_of
-from oms.cli.node_folders import present_nodes
 from oms.config import SettingsError
 from oms.errors import CommandRejected, VenueUnavailable
+from oms.local.node_folders import present_nodes
 from oms.local.venue import LocalVenue
 from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import HaltRank

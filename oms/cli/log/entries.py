@@ -14,7 +14,6 @@ from oms.cli.line_times import venue_zone
 from oms.cli.log.archive_ends import ArchiveEnds
 from oms.cli.log.directory import open_log
 from oms.cli.log.node_choice import log_end, open_best_log
-from oms.cli.node_folders import chosen_nodes
 from oms.cli.options import Folder, JsonLines, NodeOfLog
 from oms.cli.progress import progress
 from oms.cli.report.places import doubt
@@ -23,6 +22,7 @@ from oms.config import SettingsError
 from oms.errors import InvalidArgument
 from oms.history.log_files import numbered
 from oms.history.safe_text import local_text, plain
+from oms.local.node_folders import chosen_nodes
 from oms.messages.record_fields import CommandText, batch_commands, batch_summary
 from oms.node import skip_orders, snapshot_shelf
 from oms.node.engine import make_engine

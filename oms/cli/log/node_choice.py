@@ -12,11 +12,11 @@ from typing import Final, NamedTuple
 
 from oms.cli.log.changed_events import has_changed
 from oms.cli.log.directory import directory_of, is_unconfirmed, open_log, running_statuses
-from oms.cli.node_folders import chosen_nodes, present_nodes
 from oms.cli.texts import say
 from oms.config import SettingsError
 from oms.errors import InvalidArgument, StorageError
 from oms.history.safe_text import date_text
+from oms.local.node_folders import chosen_nodes, present_nodes
 from oms.messages import link, views
 from oms.node.event_file import EventFile, archived
 from oms.node.snapshot_shelf import NodeFolder

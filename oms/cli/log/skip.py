@@ -14,13 +14,13 @@ from typing import Annotated, Final, NamedTuple
 import typer
 
 from oms.cli.log.directory import open_log
-from oms.cli.node_folders import chosen_nodes
 from oms.cli.options import Folder
 from oms.cli.texts import say
 from oms.cli.up_service import services_files
 from oms.config import SettingsError
 from oms.datadir.folder import is_of_several
 from oms.errors import CommandRejected
+from oms.local.node_folders import chosen_nodes
 from oms.messages.records import BATCH_HEADER
 from oms.node import skip_orders
 from oms.node.apply_note import read_progress

@@ -13,13 +13,13 @@ from pathlib import Path
 from typing import Final, NoReturn
 
 from oms.cli.report.interrupts import exiting_at_signal
-from oms.cli.report.source import VenueLog
 from oms.config import METRICS_ANYWHERE
 from oms.datadir import reserved_cores
 from oms.errors import QuorateError
 from oms.history.postgres.connection import Connection
 from oms.history.postgres.copying import Step, copy_batch
 from oms.history.postgres.errors import NotPermitted, SchemaMissing, Unavailable
+from oms.local.companions.log_source import VenueLog
 from oms.metrics import counted_log
 from oms.metrics.counted_log import CountedLog
 from oms.metrics.server import MetricsServer

@@ -1,6 +1,6 @@
 """Serves price paths at a Unix socket, in the process of a test venue's simulated traders.
 
-Called by `oms/cli/up_robots.py`. It gives the director its turns by the host's clock, and reads the
+Called by `oms/local/companions/robots.py`. It gives the director its turns by the host's clock, and reads the
 venue's directory in a thread, so that a failover does not block the traders' connections.
 """
 

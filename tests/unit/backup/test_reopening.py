@@ -10,11 +10,11 @@ from oms.backup import new_credentials
 from oms.backup.checking import verify
 from oms.backup.node_restore import RestoreOptions
 from oms.backup.opening import open_backup
-from oms.cli.up_robots import read_settings
 from oms.config import RobotsConfig, SettingsError, load
 from oms.datadir.folder import to_toml
 from oms.datadir.saved_passwords import NEW_PASSWORDS_FILE, passwords_text
 from oms.lab import Market
+from oms.local.companions.robots import read_settings
 from oms.messages.enums import Phase
 from oms.replication.journal_reader import no_progress
 from oms.timetable import reopening

@@ -9,7 +9,7 @@ import pytest
 
 from oms.backup.filling import fill_entries
 from oms.backup.remote_files import RemoteFiles, committed_entries
-from oms.cli.report import source
+from oms.local.companions import log_source
 from oms.messages import link
 from oms.node import stored_files
 from oms.replication.journal import DiskJournal
@@ -111,9 +111,9 @@ def test_a_report_receives_the_journal_once(node, tmp_path, monkeypatch, is_comp
     node.compress(3 if is_compressed else 0)
     folder = SimpleNamespace(venue=SimpleNamespace(cluster_id="7"))
     venue = SimpleNamespace(folder=folder, nodes=["n1"], keys=None)
-    monkeypatch.setattr(source.LocalVenue, "open", lambda _: venue)
-    monkeypatch.setattr(source, "log_requests", lambda _: node)
-    log = source.VenueLog(tmp_path, is_live=True)
+    monkeypatch.setattr(log_source.LocalVenue, "open", lambda _: venue)
+    monkeypatch.setattr(log_source, "log_requests", lambda _: node)
+    log = log_source.VenueLog(tmp_path, is_live=True)
     node.set_nodes = lambda _: None
     log._is_of_several, log._last = True, link.Entry(MISSED - 1, batch_at(MISSED - 1))
     assert list(log.entries(MISSED)) == entries_from(MISSED)

@@ -13,11 +13,11 @@ from oms.bounds import EVENT_BYTES
 from oms.cli.log import entries, node_choice
 from oms.cli.log.directory import kept_directory
 from oms.cli.log.events import EventFilter, Form, events
-from oms.cli.node_folders import chosen_nodes
-from oms.cli.report.source import VenueLog
 from oms.config import VenueConfig
 from oms.errors import StorageError
+from oms.local.companions.log_source import VenueLog
 from oms.local.new_venue import format_folder
+from oms.local.node_folders import chosen_nodes
 from oms.messages import admin_commands as ac
 from oms.messages.enums import EventKind, Phase
 from oms.messages.event_records import place_of

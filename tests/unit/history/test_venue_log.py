@@ -11,11 +11,11 @@ from typing import Any
 import pytest
 
 from oms.admin.requests import NoAnswer
-from oms.cli.report import source
 from oms.cli.report.places import ReportPaths
-from oms.cli.report.source import VenueLog
 from oms.cli.report.tables import log_of
 from oms.errors import StorageError
+from oms.local.companions import log_source
+from oms.local.companions.log_source import VenueLog
 from oms.messages import link
 from oms.replication.vote_file import VoteFile
 from tests.support.node_on_disk import NodeOnDisk
@@ -73,7 +73,7 @@ class Nodes:
 @pytest.fixture
 def opened(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Any]:
     """The log of a venue whose nodes have applied these entries; none: they are not running."""
-    monkeypatch.setattr(source, "BEHIND_PAUSE_S", 0.0)
+    monkeypatch.setattr(log_source, "BEHIND_PAUSE_S", 0.0)
     with ExitStack() as stack:
 
         def open_log(applied: dict[str, int], **silent_after: int) -> VenueLog:
@@ -81,8 +81,8 @@ def opened(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Any]:
             names = list(applied)
             venue = SimpleNamespace(folder=folder, nodes=names, keys=None, asked=names.copy)
             nodes = Nodes(applied, silent_after)
-            monkeypatch.setattr(source.LocalVenue, "open", lambda _: venue)
-            monkeypatch.setattr(source, "log_requests", lambda _: nodes)
+            monkeypatch.setattr(log_source.LocalVenue, "open", lambda _: venue)
+            monkeypatch.setattr(log_source, "log_requests", lambda _: nodes)
             return stack.enter_context(closing(VenueLog(tmp_path)))
 
         yield open_log
@@ -152,7 +152,7 @@ def test_no_entry_of_another_history_is_returned(opened, monkeypatch, is_new_tur
 
     log._requests.ask = ask
     archive = SimpleNamespace(entries=[(2, b"other")], last=2)
-    monkeypatch.setattr(source, "find_entries", lambda *_: archive)
+    monkeypatch.setattr(log_source, "find_entries", lambda *_: archive)
     with pytest.raises(StorageError, match="another history"):
         next(log.entries(3) if is_new_turn else entries)
 
@@ -168,7 +168,7 @@ def test_the_leader_is_read_until_a_follower_is_reachable(
 ) -> None:
     """A search waits for the unreachable nodes, so it is not repeated for every request."""
     clock = SimpleNamespace(monotonic=lambda: 100.0)
-    monkeypatch.setattr(source, "time", clock)
+    monkeypatch.setattr(log_source, "time", clock)
     log = opened({"n1": 9, "n2": 9, "n3": 9}, n2=0, n3=0)
     nodes = log._requests
     assert list(log.entries(1)) == ALL
@@ -196,8 +196,8 @@ def test_files_tell_what_a_majority_has(
     }
     names = [SimpleNamespace(node_id=name) for name in ("n1", "n2", "n3")]
     venue = SimpleNamespace(venue=SimpleNamespace(nodes=names), is_lost=lambda name: name == "n2")
-    monkeypatch.setattr(source, "open_folder", lambda _: venue)
-    monkeypatch.setattr(source, "chosen_nodes", lambda _, name: [nodes[name].folder])
+    monkeypatch.setattr(log_source, "open_folder", lambda _: venue)
+    monkeypatch.setattr(log_source, "chosen_nodes", lambda _, name: [nodes[name].folder])
     log = opened({})
     found = list(log.entries(1))
     assert [index for index, _ in found] == list(nodes["n3"].events_at)
@@ -234,8 +234,8 @@ def test_a_missing_disk_that_may_have_committed_more_is_named(
             vote.begin_joining()
     nodes = [SimpleNamespace(node_id=name) for name in kinds]
     venue = SimpleNamespace(venue=SimpleNamespace(nodes=nodes), is_lost=lambda n: n not in folders)
-    monkeypatch.setattr(source, "open_folder", lambda _: venue)
-    monkeypatch.setattr(source, "chosen_nodes", lambda _, name: [folders[name]])
+    monkeypatch.setattr(log_source, "open_folder", lambda _: venue)
+    monkeypatch.setattr(log_source, "chosen_nodes", lambda _, name: [folders[name]])
     opened({})
     refusal = pytest.raises(StorageError, match="add --partial") if named else nullcontext()
     with refusal, log_of(ReportPaths(tmp_path, None, None)) as log:

@@ -7,10 +7,10 @@ from functools import partial
 import pytest
 
 from oms.admin.samples import demo_config
-from oms.cli import control
 from oms.datadir import control_on_demand
 from oms.gateways.api.problems import Refusal
 from oms.gateways.testvenue.control_client import STARTS_MAX, ControlClient
+from oms.local.companions import control
 from oms.local.testvenue.control_server import ControlServer
 from oms.local.venue import LocalVenue
 from oms.runtime.process_log import Log

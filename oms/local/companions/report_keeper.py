@@ -1,6 +1,6 @@
 """The process that keeps the tables of `oms report` up to date while a venue runs.
 
-Started by the local venue or by an init system: `python -m oms.cli.report_keeper --settings
+Started by the local venue or by an init system: `python -m oms.local.companions.report_keeper --settings
 DIR/history.toml`; the file may be empty. The venue never waits for it. It may be killed or stopped
 at any time, and continues after the last entry in the tables. Ends by a signal, with an exit code
 of oms/service/exit_codes.py, or with 1 when the process itself failed.
@@ -19,8 +19,6 @@ from typing import Final, NoReturn
 
 from oms.admin.requests import NoAnswer
 from oms.bounds import IDLE_AFTER_NS
-from oms.cli.report.outage import Outage, disk_error
-from oms.cli.report.source import VenueLog
 from oms.datadir.history_failure import FailureSignal
 from oms.datadir.processes import HISTORY
 from oms.errors import StorageError
@@ -31,6 +29,8 @@ from oms.history.keeper_presence import keeping
 from oms.history.pacing import Pacer
 from oms.history.sqlite_library import require_sqlite
 from oms.history.store import FILE, JOURNAL_BYTES_MAX, exclusive, tables_of
+from oms.local.companions.log_source import VenueLog
+from oms.local.companions.outage import Outage, disk_error
 from oms.metrics.companion import Companion, become
 from oms.metrics.sheet import Sheet
 from oms.runtime.process_log import Log

@@ -1,6 +1,6 @@
 """Runs robots that trade on a permanent venue: as one of its processes, or until Ctrl-C.
 
-The venue starts it if its configuration has `robots`: `python -m oms.cli.up_robots --settings
+The venue starts it if its configuration has `robots`: `python -m oms.local.companions.robots --settings
 DIR/robots.toml`; `oms up --robots` does, too. At a signal the robots cancel their orders and end.
 """
 

@@ -10,8 +10,8 @@ import threading
 from pathlib import Path
 from typing import NoReturn
 
-from oms.cli.report_keeper import keep
 from oms.datadir.processes import HISTORY, Processes
+from oms.local.companions.report_keeper import keep
 from oms.metrics.companion import become
 from oms.runtime.process_log import Log
 

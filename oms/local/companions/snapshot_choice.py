@@ -1,6 +1,6 @@
 """Chooses the snapshot from which reports continue after a gap in the nodes' logs.
 
-Called by `source.py`. A damaged log is an error and never a gap, because it can be repaired.
+Called by `log_source.py`. A damaged log is an error and never a gap, because it can be repaired.
 """
 
 from collections.abc import Sequence

@@ -12,14 +12,14 @@ import msgspec
 from oms.admin.requests import NoAnswer, RequestRefused
 from oms.backup.overlap import continues
 from oms.cli.log.directory import log_requests, open_log
-from oms.cli.node_folders import chosen_nodes
-from oms.cli.report.remote_archive import find_entries
-from oms.cli.report.snapshot_choice import oldest_snapshot
 from oms.config import SettingsError
 from oms.datadir.cluster_file import read_cluster
 from oms.datadir.folder import is_of_several, open_folder
 from oms.errors import StorageError, VenueUnavailable
 from oms.history.gaps import LogGapError
+from oms.local.companions.remote_archive import find_entries
+from oms.local.companions.snapshot_choice import oldest_snapshot
+from oms.local.node_folders import chosen_nodes
 from oms.local.venue import LocalVenue
 from oms.messages import link
 from oms.node import skip_orders

@@ -1,6 +1,6 @@
 """Reads archived log entries from the nodes of a venue on several hosts.
 
-Called by `source.py`. A gap stays in a reporting database until it is rebuilt. It is therefore
+Called by `log_source.py`. A gap stays in a reporting database until it is rebuilt. It is therefore
 reported only if a majority of the nodes responds, and each of those has been found to lack it.
 """
 

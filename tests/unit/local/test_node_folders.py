@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from oms.cli.node_folders import chosen_nodes, present_nodes
 from oms.config import SettingsError, VenueConfig
 from oms.local.new_venue import format_folder
+from oms.local.node_folders import chosen_nodes, present_nodes
 from oms.local.site import make_site, parse
 
 
