@@ -21,6 +21,7 @@ from oms.config import (
 SYMBOLS: Final = ("ALDER", "BIRCH", "CEDAR", "ELM", "LARCH", "MAPLE", "OAK", "ROWAN")
 MAKERS: Final = ("MAKE1", "MAKE2", "MAKE3", "MAKE4")
 TAKERS: Final = ("TAKE1", "TAKE2", "TAKE3", "TAKE4")
+SAMPLE_SEED: Final = 0  # of a venue without a configuration
 SAMPLE_RATE: Final = 40  # orders a second of all robots: enough to watch, no load
 GUEST: Final = "GUEST"
 GUEST_FIRM: Final = "GST"

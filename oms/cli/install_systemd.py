@@ -15,13 +15,14 @@ from oms.cli import pin, service_python, systemd_steps, up_metrics
 from oms.cli.linux_only import require_linux
 from oms.cli.options import Folder
 from oms.cli.texts import say
-from oms.cli.up_service import check_unit_path, is_service, wanted_units, write_unit
+from oms.cli.up_service import check_unit_path, wanted_units, write_unit
 from oms.config import plain_path
 from oms.datadir import listening
 from oms.datadir.processes import HISTORY, TIMETABLE
 from oms.errors import InvalidConfiguration, StorageError
 from oms.local.venue import LocalVenue
 from oms.metrics.companion import TARGETS_FILE, address_file
+from oms.service.installed import is_service
 from oms.service.units import (
     EXPORT,
     EXPORT_PASSWORDS,

@@ -18,6 +18,7 @@ from oms.errors import CommandRejected
 from oms.local import pinning, placement
 from oms.local.venue import LocalVenue
 from oms.runtime.topology import format_cpus
+from oms.service import installed
 from oms.service.units import TARGET
 
 Pin = Annotated[
@@ -71,7 +72,7 @@ def before_start(venue: LocalVenue, *, pins: bool | None) -> None:
 
 def check_saved(data: Path) -> None:
     """Raises: SettingsError if processes could not start with the saved choice."""
-    if up_service.is_service(data):  # A service's cpuset can differ from that of this command.
+    if installed.is_service(data):  # A service's cpuset can differ from that of this command.
         reserved_cores.read(data)
     else:
         reserved_cores.read_usable(data)

@@ -17,9 +17,9 @@ from typing import Final
 
 import oms
 from oms.cli.cluster import script
-from oms.cli.up_service import ROOT, is_service
 from oms.datadir.folder import is_operators
 from oms.errors import CommandRejected, InvalidConfiguration
+from oms.service.installed import ROOT, is_service
 from oms.service.units import NODE_UNIT, TIMETABLE_UNIT, UNIT_FOLDER, python_of
 
 _LIBRARY_PATH: Final = "LD_LIBRARY_PATH"

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Annotated, Final
 import typer
 
 from oms.admin.limits_and_fees import lowest_limit
-from oms.admin.samples import GUEST, coins_config, demo_config
+from oms.admin.samples import GUEST, SAMPLE_SEED, coins_config, demo_config
 from oms.admin.short_sales import configured_collateral_note
 from oms.cli import (
     gateway_administration,
@@ -54,7 +54,6 @@ if TYPE_CHECKING:
     from oms.testvenue.price_paths.steps import Step
 
 HISTORY_OFF_FILE: Final = f"{HISTORY}.off"
-SAMPLE_SEED: Final = 0  # of a venue without a configuration
 
 app = typer.Typer()
 

@@ -27,34 +27,21 @@ from oms.local.venue import LocalVenue
 from oms.local.venue_state import POLL_S
 from oms.runtime.atomic_files import sync_folder
 from oms.runtime.output_files import check_replaceable, replaced_file
+from oms.service import installed
 from oms.service.units import (
-    NODE_UNIT,
     OPERATORS_COMPANIONS,
     TARGET,
     TARGET_FILE,
-    TIMETABLE_UNIT,
     USER,
-    data_of,
     is_generated,
     target,
     unit_of,
 )
 
-ROOT: Final = Path("/")
-_BOOTED: Final = "run/systemd/system"  # exists where systemd is the first process: sd_booted(3)
 _ENDED: Final = frozenset({"inactive", "failed"})
 _END_S: Final = 2.0  # for systemd to notice the end of a process
 _LOOK: Final = "run `systemctl status 'quorate*'` to see the last log lines of each process"
 _READ: Final = "docs/operating.md, Run as a systemd service"
-
-
-def is_service(data: Path, root: Path = ROOT) -> bool:
-    """Whether systemd runs this folder's venue, or an operator's folder's timetable."""
-    unit = root / (TIMETABLE_UNIT if is_operators(data) else NODE_UNIT)
-    if not (root / _BOOTED).is_dir() or not unit.exists():
-        return False
-    served = data_of(unit.read_text("utf-8"))
-    return served is not None and Path(served).resolve() == data.resolve()
 
 
 def require_root(data: Path, what: str, command: str = "", then: str = "") -> None:
@@ -65,7 +52,7 @@ def require_root(data: Path, what: str, command: str = "", then: str = "") -> No
 
     Raises: SettingsError, with `what` as its first line.
     """
-    if os.geteuid() == 0 or not is_service(data) or _may_control_units(data):
+    if os.geteuid() == 0 or not installed.is_service(data) or _may_control_units(data):
         return
     # sudo has its own search path, and removes OMS_DATA from the environment.
     again = f"repeat the command as `sudo {script.oms('...')} --data {shlex.quote(str(data))}`"
@@ -87,7 +74,7 @@ def _may_control_units(data: Path) -> bool:
 
 def require_started(venue: LocalVenue, name: str, what: str) -> None:
     """Raises: SettingsError if the process's unit is stopped, and this user cannot start it."""
-    if is_service(venue.folder.path) and _has_ended(unit := _unit_name(venue, name)):
+    if installed.is_service(venue.folder.path) and _has_ended(unit := _unit_name(venue, name)):
         require_root(
             venue.folder.path, what, f"systemctl start {unit}", ", and repeat this command"
         )
@@ -100,7 +87,7 @@ def systemctl_restart(venue: LocalVenue, names: Sequence[str]) -> str:
 
 def start(venue: LocalVenue, names: Sequence[str] = ()) -> None:
     """Start these processes, or all; return when orders are accepted. Raises: SettingsError."""
-    if is_service(venue.folder.path):
+    if installed.is_service(venue.folder.path):
         _start_units(venue, names)
     elif names:
         with venue.locked():
@@ -113,7 +100,7 @@ def start(venue: LocalVenue, names: Sequence[str] = ()) -> None:
 def stop(venue: LocalVenue, names: Sequence[str] = (), *, is_killed: bool = False) -> list[str]:
     """End the named processes, or all; returns those that ran. Raises: SettingsError."""
     data = venue.folder.path
-    if not is_service(data):
+    if not installed.is_service(data):
         return venue.stop(names=names, is_killed=is_killed)
     everybody = wanted_units(venue)
     everybody += [] if venue.folder.is_operators else [TARGET, _unit_name(venue, HISTORY)]
@@ -132,7 +119,7 @@ def stop(venue: LocalVenue, names: Sequence[str] = (), *, is_killed: bool = Fals
 def restart(venue: LocalVenue, name: str) -> None:
     """Restart a process. The caller has passed `require_root`. Raises: SettingsError."""
     data, unit = venue.folder.path, _unit_name(venue, name)
-    if not is_service(data) or _has_ended(unit):
+    if not installed.is_service(data) or _has_ended(unit):
         stop(venue, [name])
         start(venue, [name])
         return
@@ -151,7 +138,11 @@ def has_idle_timetable(venue: LocalVenue) -> bool:
 
     That process is not among `venue.names`, but it keeps its release and keys like any other.
     """
-    if TIMETABLE in venue.names or not venue.folder.may_ask or not is_service(venue.folder.path):
+    if (
+        TIMETABLE in venue.names
+        or not venue.folder.may_ask
+        or not installed.is_service(venue.folder.path)
+    ):
         return False
     return "active" in _states([unit_of(TIMETABLE)]).values()
 
@@ -165,7 +156,7 @@ def restart_idle_timetable() -> None:
 
 def update_units(venue: LocalVenue) -> None:
     """Make systemd start the directory's present processes at boot. Raises: SettingsError."""
-    if not is_service(venue.folder.path):
+    if not installed.is_service(venue.folder.path):
         return
     try:
         _write_target(venue)
@@ -179,12 +170,14 @@ def update_units(venue: LocalVenue) -> None:
 
 def starts_with_machine(data: Path) -> bool:
     unit = unit_of(TIMETABLE) if is_operators(data) else TARGET
-    return is_service(data) and _run_command("systemctl", "is-enabled", unit).returncode == 0
+    return (
+        installed.is_service(data) and _run_command("systemctl", "is-enabled", unit).returncode == 0
+    )
 
 
 def own(data: Path) -> None:
     """Give files that root has written into a service's folder to the service's user."""
-    if os.geteuid() == 0 and is_service(data):
+    if os.geteuid() == 0 and installed.is_service(data):
         user = data.owner() if is_operators(data) else USER
         # Nodes may run, and remove files meanwhile.
         _run_command("chown", "--recursive", "--silent", "--from=root", f"{user}:", str(data))
@@ -204,7 +197,7 @@ def wanted_units(venue: LocalVenue) -> list[str]:
 
 def endings(venue: LocalVenue) -> Mapping[str, Ending]:
     """Why processes ended, by name: from the journal of a service, else from their log files."""
-    if venue.folder.is_operators or not is_service(venue.folder.path):
+    if venue.folder.is_operators or not installed.is_service(venue.folder.path):
         return {} if venue.folder.is_operators else venue.endings()
     ended = [name for name, pid in venue.pids().items() if pid is None]
     found = {name: ending(_last_lines(_unit_name(venue, name))) for name in ended}
@@ -283,7 +276,7 @@ def _write_target(venue: LocalVenue) -> None:
     """Have added processes start with the machine, too. Raises: OSError."""
     if venue.folder.is_operators:
         return
-    path, text = ROOT / TARGET_FILE, target(wanted_units(venue))
+    path, text = installed.ROOT / TARGET_FILE, target(wanted_units(venue))
     if not path.exists() or path.read_text("utf-8") != text:
         write_unit(path, text)
 

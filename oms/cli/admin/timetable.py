@@ -32,6 +32,7 @@ from oms.messages.directory_parts import RowSelection
 from oms.messages.link import GetDirectory, Status, log_time_ns
 from oms.messages.views import Directory
 from oms.runtime.atomic_files import atomic_file, write_whole
+from oms.service import installed
 from oms.timetable.timetable import Change, Timetable
 from oms.timetable.timetable_file import END, READ, UNCHANGED, read_timetable, suspension
 
@@ -205,7 +206,7 @@ def _start_process(venue: LocalVenue) -> None:
     """Start the timetable's process: beside an operator's folder, or if the venue runs."""
     if venue.folder.is_operators or venue.leader(0) is not None:
         up_service.start(venue, [TIMETABLE])
-    if venue.folder.is_operators and not up_service.is_service(venue.folder.path):
+    if venue.folder.is_operators and not installed.is_service(venue.folder.path):
         install = script.oms(f"install-systemd --data {shlex.quote(str(venue.folder.path))} --now")
         print("the timetable process runs until this host shuts down; to start it at boot, run:")
         print(f"  {script.as_root(install)}")

@@ -28,6 +28,7 @@ from oms.messages.link import Status
 from oms.node import kept_time
 from oms.runtime.atomic_files import write_whole
 from oms.runtime.system import is_listening
+from oms.service import installed
 
 TIMEOUT_S: Final = 120.0  # for each step
 SETTLE_S: Final = 5.0  # for the first health check, because a busy node may miss one request
@@ -125,7 +126,7 @@ class _Step:
         self._name = name
         self._remaining = remaining
         self._timeout_s = timeout_s
-        self._is_service = up_service.is_service(venue.folder.path)
+        self._is_service = installed.is_service(venue.folder.path)
 
     def hand_over(self) -> str:
         """Make another node the leader, preferably one that has been restarted."""

@@ -12,17 +12,17 @@ from oms.cli.progress import progress
 from oms.datadir.cluster_file import read_cluster
 from oms.datadir.folder import is_of_several
 from oms.errors import StorageError
+from oms.local import node_log
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
 from oms.messages.enums import CommandKind, EventKind
 from oms.messages.event_records import unpack_event
 from oms.node import skip_orders, snapshot_shelf
 from oms.node.engine import make_engine
-from oms.node.event_file import ARCHIVE, AllEvents
+from oms.node.event_file import AllEvents
 from oms.node.log_replay import LogReplay
 from oms.node.snapshot_shelf import NodeFolder
 from oms.replication.journal_reader import JournalReader
-from oms.transport import keys
 
 ANSWER_S: Final = 1.0
 RECORDS: Final = 8_192  # read at once
@@ -60,22 +60,10 @@ def directory_of(data: Path, folder: NodeFolder) -> views.Directory:
 def running_statuses(data: Path) -> list[link.Status]:
     """The statuses of the nodes that respond, also of those on other hosts."""
     venue = LocalVenue.open(data)
-    with log_requests(venue) as requests:
+    with node_log.log_requests(venue) as requests:
         asked = None if is_of_several(data) else venue.asked()
         answers = requests.ask_all(link.GetStatus(), link.Status, ANSWER_S, asked).values()
     return [status for status in answers if status is not None]
-
-
-def log_requests(venue: LocalVenue) -> NodeRequests:
-    """Return connections to all nodes, with a key of this directory that can read the log."""
-    folder = venue.folder
-    if not is_of_several(folder.path):
-        return NodeRequests(venue.nodes, venue.keys)
-    key: str = keys.Role.ADMIN
-    if not folder.may_ask:
-        own = folder.venue
-        key = keys.Role.GATEWAY if own.gateways else keys.node_name(own.nodes[0].node_id)
-    return NodeRequests(read_cluster(folder.path).addresses, venue.keys, key)
 
 
 def is_unconfirmed(data: Path, statuses: Sequence[link.Status]) -> bool:
@@ -187,10 +175,4 @@ def _rescalings_in(data: bytes) -> list[tuple[int, int]]:
 def open_log(folder: NodeFolder, *, has_archive: bool = True) -> JournalReader:
     """A node's log; without the archive only the part that a start reads."""
     with progress(f"{folder.node_id} reading", "bytes") as on_progress:
-        return JournalReader(
-            folder.journal,
-            cluster_id=folder.cluster_id,
-            node_id=folder.node_id,
-            archive=folder.path / ARCHIVE if has_archive else None,
-            on_progress=on_progress,
-        )
+        return node_log.open_log(folder, has_archive=has_archive, on_progress=on_progress)

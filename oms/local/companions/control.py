@@ -15,12 +15,12 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from oms.cli.up_service import is_service
 from oms.datadir.processes import CONTROL
 from oms.local.testvenue.control_server import ControlServer
 from oms.local.testvenue.controls import Controls
 from oms.metrics.companion import become
 from oms.runtime.process_log import Log
+from oms.service.installed import is_service
 from oms.testvenue.controls import Reply, Request
 
 IDLE_S: Final = 60.0

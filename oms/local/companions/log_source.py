@@ -3,7 +3,7 @@
 import contextlib
 import time
 from collections import deque
-from collections.abc import Generator, Iterator
+from collections.abc import Callable, Generator, Iterator
 from pathlib import Path
 from typing import Final, TypeVar
 
@@ -11,7 +11,6 @@ import msgspec
 
 from oms.admin.requests import NoAnswer, RequestRefused
 from oms.backup.overlap import continues
-from oms.cli.log.directory import log_requests, open_log
 from oms.config import SettingsError
 from oms.datadir.cluster_file import read_cluster
 from oms.datadir.folder import is_of_several, open_folder
@@ -20,6 +19,7 @@ from oms.history.gaps import LogGapError
 from oms.local.companions.remote_archive import find_entries
 from oms.local.companions.snapshot_choice import oldest_snapshot
 from oms.local.node_folders import chosen_nodes
+from oms.local.node_log import log_requests, open_log
 from oms.local.venue import LocalVenue
 from oms.messages import link
 from oms.node import skip_orders
@@ -39,11 +39,21 @@ _Answer = TypeVar("_Answer", bound=msgspec.Struct)
 
 
 class VenueLog:
-    """The log of the venue in a data folder. `is_live`: only from running nodes."""
+    """The log of the venue in a data folder. `is_live`: only from running nodes.
 
-    def __init__(self, data: Path, *, is_live: bool = False) -> None:
+    `open_files` opens the log in a node's directory. A command passes one that shows its progress.
+    """
+
+    def __init__(
+        self,
+        data: Path,
+        *,
+        is_live: bool = False,
+        open_files: Callable[[NodeFolder], JournalReader] = open_log,
+    ) -> None:
         self._data = data
         self._is_live = is_live
+        self._open_files = open_files
         venue = LocalVenue.open(data)
         self.cluster_id = venue.folder.venue.cluster_id
         self._is_of_several = is_of_several(data)
@@ -280,7 +290,7 @@ class VenueLog:
         folders, names = self._folders()
         if self._asked != [] or not self._readers:
             self._close_readers()
-            self._readers = [open_log(folder) for folder in folders]
+            self._readers = [self._open_files(folder) for folder in folders]
         readers = self._readers
         # A former leader can have entries that later leaders have replaced.
         newest = max(readers, key=lambda reader: (reader.last_term, reader.last_index))

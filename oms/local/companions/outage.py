@@ -1,6 +1,6 @@
 """Decides how the process `history` waits for a disk or for the log, and reports that it waits.
 
-Called by `oms/local/companions/report_keeper.py`. An error that waiting cannot repair, such as a damaged
+Called by `report_keeper.py`. An error that waiting cannot repair, such as a damaged
 database, still ends the process.
 """
 

@@ -1,9 +1,9 @@
 """The process that keeps the tables of `oms report` up to date while a venue runs.
 
-Started by the local venue or by an init system: `python -m oms.local.companions.report_keeper --settings
-DIR/history.toml`; the file may be empty. The venue never waits for it. It may be killed or stopped
-at any time, and continues after the last entry in the tables. Ends by a signal, with an exit code
-of oms/service/exit_codes.py, or with 1 when the process itself failed.
+Started by the local venue or by an init system: `python -m oms.local.companions.report_keeper
+--settings DIR/history.toml`; the file may be empty. The venue never waits for it. It may be killed
+or stopped at any time, and continues after the last entry in the tables. Ends by a signal, with an
+exit code of oms/service/exit_codes.py, or with 1 when the process itself failed.
 """
 
 import contextlib

@@ -1,11 +1,10 @@
-"""Runs robots that trade on a permanent venue: as one of its processes, or until Ctrl-C.
+"""The process whose robots trade on a permanent venue.
 
-The venue starts it if its configuration has `robots`: `python -m oms.local.companions.robots --settings
-DIR/robots.toml`; `oms up --robots` does, too. At a signal the robots cancel their orders and end.
+The venue starts it if its configuration has `robots`. `oms up --robots` calls `run_robots` in its
+own process instead. At a signal the robots cancel their orders and end.
 """
 
 import asyncio
-import contextlib
 import signal
 import ssl
 import sys
@@ -19,18 +18,14 @@ import msgspec
 import uvloop
 
 from oms.admin.requests import NodeRequests
-from oms.admin.samples import MAKERS, SAMPLE_RATE, TAKERS, demo_config
 from oms.admin.session import AdminSession
-from oms.cli.up import SAMPLE_SEED
-from oms.client.errors import ClientError
-from oms.config import RobotsConfig, SettingsError, UserConfig, load, read_utf8
-from oms.datadir import control_on_demand, paper_mark, reserved_cores
+from oms.config import RobotsConfig, load
+from oms.datadir import control_on_demand, paper_mark
 from oms.datadir.folder import settings_in_force
 from oms.datadir.processes import ROBOTS
-from oms.datadir.saved_passwords import LOGINS_FILE, NEW_PASSWORDS_FILE, passwords_after_restore
-from oms.errors import InvalidConfiguration
+from oms.datadir.saved_passwords import passwords_after_restore
 from oms.local.testvenue.path_server import PathServer
-from oms.local.venue import LocalVenue, VenueError
+from oms.local.venue import LocalVenue
 from oms.messages.link import GetAccount, GetDirectory
 from oms.messages.views import AccountView, Directory
 from oms.metrics.companion import Companion, become
@@ -45,47 +40,11 @@ MAKER_SHARE: Final = 0.9  # more than in the demo, so that there is always a cou
 SETTLE_S: Final = 5.0
 WATCH_S: Final = 0.25
 DROP_S: Final = 60.0
-_READ: Final = "docs/operating.md, Start a venue"
-
-
-def trade(data: Path) -> None:
-    """Trade until Ctrl-C or `oms down`. Raises: SettingsError."""
-    reserved_cores.move_to_shared_cpus(data)
-    sample = demo_config(SAMPLE_SEED)
-    is_restored = (data / NEW_PASSWORDS_FILE).exists()
-    users = with_passwords(
-        sample.users, data / (NEW_PASSWORDS_FILE if is_restored else LOGINS_FILE)
-    )
-    known = RobotsConfig(SAMPLE_RATE, SAMPLE_SEED, sample.instruments, users)
-    print("simulated traders are trading; Ctrl-C stops them and leaves the venue running")
-    try:
-        uvloop.run(_trade_while_up(known, LocalVenue.open(data)))
-    except* ClientError as group:
-        raise VenueError(
-            what="the simulated traders stopped because of an error",
-            why=str(group.exceptions[0]),
-            do="check the venue with `oms status`, then run the command again",
-            read=_READ,
-        ) from group
-    print("the simulated traders have stopped")
-
-
-async def _trade_while_up(config: RobotsConfig, venue: LocalVenue) -> None:
-    """The robots reconnect without limit, so that they outlast the restart of any process."""
-    trading = asyncio.create_task(_trade(config, venue, lambda: None))
-    while not trading.done():
-        await asyncio.wait([trading], timeout=WATCH_S)
-        if not any(venue.pids().values()):
-            print("the venue has stopped")
-            trading.cancel()
-            break
-    with contextlib.suppress(asyncio.CancelledError):
-        await trading
 
 
 def always(settings: Path, say: CountedLog) -> None:
     seen = Companion(settings.parent, ROBOTS, say)
-    uvloop.run(_trade(read_settings(settings), LocalVenue.open(settings.parent), seen.turned))
+    uvloop.run(run_robots(read_settings(settings), LocalVenue.open(settings.parent), seen.turned))
 
 
 def read_settings(settings: Path) -> RobotsConfig:
@@ -112,7 +71,7 @@ def _trust_gateways(venue: LocalVenue) -> ssl.SSLContext | bool:
     return context
 
 
-async def _trade(config: RobotsConfig, venue: LocalVenue, turned: Callable[[], None]) -> None:
+async def run_robots(config: RobotsConfig, venue: LocalVenue, turned: Callable[[], None]) -> None:
     stop = asyncio.Event()
     for number in (signal.SIGINT, signal.SIGTERM):
         asyncio.get_running_loop().add_signal_handler(number, stop.set)
@@ -197,32 +156,6 @@ async def _drop_facts(crowd: Crowd, turned: Callable[[], None]) -> None:
         turned()
         await asyncio.sleep(DROP_S)
         crowd.drop_facts()
-
-
-def with_passwords(users: list[UserConfig], logins: Path) -> list[UserConfig]:
-    try:
-        rows = [line.split() for line in read_utf8(logins).splitlines()[1:]]
-    except (OSError, ValueError) as error:
-        raise _no_sample(f"{logins} cannot be read") from error
-    passwords = {row[0]: row[1] for row in rows if len(row) > 1}
-    if not passwords.keys() >= {*MAKERS, *TAKERS}:
-        raise _no_sample(f"{logins} does not list the simulated traders")
-    return [
-        msgspec.structs.replace(user, password=passwords.get(user.name, user.password))
-        for user in users
-    ]
-
-
-def _no_sample(why: str) -> SettingsError:
-    return InvalidConfiguration(
-        what="cannot start simulated traders on this venue",
-        why=f"{why}, and --robots works only with a sample venue and its generated passwords",
-        do=(
-            "create a sample venue with `oms up --robots --data NEW`, or set `robots` in the "
-            "configuration of a new venue"
-        ),
-        read=_READ,
-    )
 
 
 if __name__ == "__main__":

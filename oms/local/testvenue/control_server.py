@@ -1,8 +1,9 @@
 """Serves the controls of a test venue at a Unix socket, for the venue's HTTP gateways.
 
-It runs in the control process (`oms/local/companions/control.py`), or in `oms demo`, which adds the requests of
-the console. Controls are carried out one at a time, in the order of their arrival. A control that
-has waited too long is refused, and one that has begun is finished before the server closes.
+It runs in the control process (`oms/local/companions/control.py`), or in `oms demo`, which adds the
+requests of the console. Controls are carried out one at a time, in the order of their arrival. A
+control that has waited too long is refused, and one that has begun is finished before the server
+closes.
 """
 
 import asyncio

@@ -1,7 +1,7 @@
 """Serves price paths at a Unix socket, in the process of a test venue's simulated traders.
 
-Called by `oms/local/companions/robots.py`. It gives the director its turns by the host's clock, and reads the
-venue's directory in a thread, so that a failover does not block the traders' connections.
+Called by `oms/local/companions/robots.py`. It gives the director its turns by the host's clock, and
+reads the venue's directory in a thread, so that a failover does not block the traders' connections.
 """
 
 import asyncio

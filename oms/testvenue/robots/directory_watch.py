@@ -1,7 +1,8 @@
 """Shows the simulated traders of a real venue its dividends and delistings.
 
-Called by `oms/local/companions/robots.py` and the demo. It reads the directory in a thread of its own, so
-that a failover does not block the traders' connections. A failed read is repeated at the next turn.
+Called by `oms/local/companions/robots.py` and the demo. It reads the directory in a thread of its
+own, so that a failover does not block the traders' connections. A failed read is repeated at the
+next turn.
 """
 
 import asyncio

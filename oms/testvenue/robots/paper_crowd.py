@@ -1,7 +1,7 @@
 """A paper venue's simulated traders fill every market order near the quote.
 
-Called by `oms/local/companions/robots.py`. Besides the work of any crowd, these traders keep the quotes of
-`large_quotes.py` in each stock, and follow stock splits.
+Called by `oms/local/companions/robots.py`. Besides the work of any crowd, these traders keep the
+quotes of `large_quotes.py` in each stock, and follow stock splits.
 """
 
 import contextlib

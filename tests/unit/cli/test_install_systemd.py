@@ -21,7 +21,6 @@ from oms.admin.samples import demo_config
 from oms.cli import host_work, up_metrics
 from oms.cli import install_systemd as work
 from oms.cli.main import app
-from oms.cli.up_service import is_service
 from oms.config import SettingsError, VenueConfig
 from oms.datadir.folder import DataFolder
 from oms.datadir.gateway_kinds import KINDS
@@ -33,6 +32,7 @@ from oms.local.site import make_site, parse
 from oms.local.venue import LocalVenue
 from oms.metrics.companion import place_of
 from oms.service import main as service
+from oms.service.installed import is_service
 from oms.service.units import unit_of
 from tests.support.file_trees import contents
 

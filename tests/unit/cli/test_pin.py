@@ -230,7 +230,7 @@ def test_simulated_traders_in_the_foreground_leave_the_reserved_cores(
     async def trade(*_):
         seen.append(kernel.affinity)
 
-    monkeypatch.setattr(up_robots, "_trade", trade)
+    monkeypatch.setattr(up_robots, "run_robots", trade)
     oms(tmp_path / "venue", "up", "--pin", "--robots")
     assert seen == [{0, 4}]
 

@@ -18,6 +18,7 @@ from oms.local.venue import LocalVenue
 from oms.local.venue_layout import VenueLayout
 from oms.messages.rule_versions import RULES_KNOWN
 from oms.runtime.release import installed_version
+from oms.service import installed
 
 HISTORY_UNIT = "quorate-history.service"
 
@@ -52,7 +53,7 @@ def systemd(monkeypatch):
         fake.jobs.append(" ".join(command[2:]))
         return CompletedProcess(command, bool(fake.error), "", fake.error)
 
-    monkeypatch.setattr(up_service, "is_service", lambda _: True)
+    monkeypatch.setattr(installed, "is_service", lambda _: True)
     monkeypatch.setattr(up_service, "own", lambda _: None)
     monkeypatch.setattr(up_service, "_run_command", run)
     monkeypatch.setattr(os, "geteuid", lambda: 1000)

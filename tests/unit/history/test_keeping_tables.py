@@ -245,10 +245,10 @@ def test_a_node_that_starts_is_waited_for(
     tmp_path: Path, days: DaysByHand, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     place = ("--data", tmp_path)
-    monkeypatch.setattr(report_tables, "VenueLog", lambda _: LateLog(days, 0, 0))
+    monkeypatch.setattr(report_tables, "VenueLog", lambda *_, **__: LateLog(days, 0, 0))
     assert said("fills", *place).count(",NRTH,") == 1
-    monkeypatch.setattr(report_tables, "VenueLog", lambda _: LateLog(days, 2, 5))
+    monkeypatch.setattr(report_tables, "VenueLog", lambda *_, **__: LateLog(days, 2, 5))
     assert said("fills", *place).count(",NRTH,") == 1
-    monkeypatch.setattr(report_tables, "VenueLog", lambda _: LateLog(days, 9, 5))
+    monkeypatch.setattr(report_tables, "VenueLog", lambda *_, **__: LateLog(days, 9, 5))
     with pytest.raises(SettingsError, match="restored from a backup"):
         said("fills", *place)

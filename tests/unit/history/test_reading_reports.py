@@ -69,7 +69,7 @@ def scene(tmp_path, monkeypatch):
     clock = SimpleNamespace(monotonic=lambda: scene.slept_s, sleep=scene.sleep)
     monkeypatch.setattr(kept_tables, "time", clock)
     for module in (tables, kept_tables):
-        monkeypatch.setattr(module, "VenueLog", lambda _data: scene)
+        monkeypatch.setattr(module, "VenueLog", lambda *_, **__: scene)
     with contextlib.closing(scene.keeper):
         yield scene
 

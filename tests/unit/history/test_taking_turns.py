@@ -123,7 +123,7 @@ def test_rows_are_those_made_in_one_go(
     entries, expected = made_in_one_go(tmp_path, seed)
     dice = random.Random(f"{seed} turns")
     log, places = GrowingLog(entries, dice), ReportPaths(tmp_path, None, None)
-    monkeypatch.setattr(report_tables, "VenueLog", lambda _: log)
+    monkeypatch.setattr(report_tables, "VenueLog", lambda *_, **__: log)
     (tmp_path / "logs").mkdir()
     (tmp_path / "logs" / "n1.log").write_bytes(SAID)
     tables, now_s, pace_s = tables_of(tmp_path), 0.0, 0.0

@@ -25,6 +25,7 @@ from oms.replication.vote_file import VoteFile, read_vote
 from oms.resize.directory import Directory
 from oms.resize.one_host import resize_one_host
 from oms.resize.request import Request
+from oms.service import installed
 from oms.service.units import TARGET_FILE
 from oms.transport import keys
 from tests.hosts.loopback_site import oms
@@ -182,8 +183,8 @@ def test_systemd_and_prometheus_get_the_new_nodes(tmp_path, monkeypatch):
     (data / "cores.toml").write_text("matching = [1]\nshared = [0]\n")
     target = tmp_path / TARGET_FILE
     target.parent.mkdir(parents=True)
-    monkeypatch.setattr(up_service, "ROOT", tmp_path)
-    monkeypatch.setattr(up_service, "is_service", lambda _: True)
+    monkeypatch.setattr(installed, "ROOT", tmp_path)
+    monkeypatch.setattr(installed, "is_service", lambda _: True)
     monkeypatch.setattr(up_service.os, "geteuid", lambda: 0)
     monkeypatch.setattr(up_service, "own", lambda _: None)
     monkeypatch.setattr(up_service, "_systemctl", commands.append)
