@@ -12,7 +12,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parent.parent))  # `scripts` is no package that is installed
 
-from scripts.house_rules import documents, files, folders, layers, releases, wording
+from scripts.house_rules import documents, files, folders, layers, programs, releases, wording
 from scripts.house_rules.findings import Finding
 from scripts.house_rules.sources import Source, read_sources
 
@@ -64,7 +64,8 @@ def check_tree(root: Path, *, is_documents_only: bool = False) -> list[Finding]:
             found += wording.check_wording(source)
             found += wording.check_message_terms(source)
     found += layers.check_cycles(sources)
-    found += folders.check_unused(sources, table)
+    found += programs.check_programs(sources)
+    found += folders.check_unused(sources, {*table.entry_points, *programs.read_programs(sources)})
     found += folders.check_allowed(sources, table)
     signed = root / "tests" / "golden" / "signatures.toml"
     golden = {

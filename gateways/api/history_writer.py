@@ -15,6 +15,7 @@ from typing import Final
 from oms.datadir import history_failure
 from oms.datadir.folder import is_of_several
 from oms.datadir.processes import HISTORY, Program
+from oms.datadir.programs import PROGRAMS
 from oms.history import damage_mark
 from oms.history.store import tables_of
 from oms.runtime.children import child_environment
@@ -23,7 +24,6 @@ from oms.runtime.process_log import Log
 PAUSE_MIN_S: Final = 1.0
 PAUSE_MAX_S: Final = 60.0
 RECOVERED_S: Final = 10.0  # A child that has run for so long no longer counts as failing.
-_MODULE: Final = "oms.local.companions.gateway_history"
 
 
 class HistoryWriter:
@@ -80,7 +80,7 @@ def _run_child(settings: Path) -> int:
         if not settings.exists():  # The process was turned off in the meantime.
             return 0
         with subprocess.Popen(  # noqa: S603 - This is Quorate's own module.
-            Program(HISTORY, _MODULE, settings).command(),
+            Program(HISTORY, PROGRAMS["gateway-history"], settings).command(),
             stdin=subprocess.PIPE,
             env=child_environment(),
             pass_fds=[lock.fileno()],

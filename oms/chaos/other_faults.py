@@ -24,6 +24,7 @@ from oms.client.errors import ClientError
 from oms.config import NodeSettings, load
 from oms.datadir.folder import to_toml
 from oms.datadir.guardian import marked
+from oms.datadir.programs import PROGRAMS
 from oms.local import new_keys
 from oms.messages.link import Status
 from oms.runtime.children import module_command
@@ -41,7 +42,6 @@ _STALLED: Final = (
     ("both directions", (Way.UP, Way.DOWN)),
 )
 _CANNOT_START: Final = (os.EX_CONFIG, os.EX_TEMPFAIL)  # exit codes of a node
-_PRODUCT_NODE: Final = "oms.node.main"
 
 
 async def part(due: DueFault, name: str, cut: Callable[[str], None]) -> str:
@@ -252,7 +252,7 @@ def _start_on_wrong_folder(control: FaultControl, node_id: str, follower: str) -
     file.write_text(to_toml(wrong))
     try:
         done = subprocess.run(  # noqa: S603  # our own program
-            [*module_command(_PRODUCT_NODE), "--settings", str(file)],
+            [*module_command(PROGRAMS["node"]), "--settings", str(file)],
             capture_output=True,
             text=True,
             timeout=PATIENCE_S,

@@ -5,13 +5,11 @@ whole venue stops it too.
 """
 
 from pathlib import Path
-from typing import Final
 
 from oms.config.venue_kind import is_test_venue
 from oms.datadir.folder import is_of_several
 from oms.datadir.processes import CONTROL, Processes, Program
-
-_MODULE: Final = "oms.local.companions.control"
+from oms.datadir.programs import PROGRAMS
 
 
 def is_offered(data: Path) -> bool:
@@ -24,4 +22,4 @@ def start(data: Path) -> int:
     processes = Processes(data / "run", data / "logs")
     with processes.locked():
         # The process has no settings. The path only tells it the directory.
-        return processes.start(Program(CONTROL, _MODULE, data / f"{CONTROL}.toml"))
+        return processes.start(Program(CONTROL, PROGRAMS[CONTROL], data / f"{CONTROL}.toml"))

@@ -1,4 +1,4 @@
-"""The kinds of gateways. A new protocol is a row here, and its program (docs/extending.md)."""
+"""The kinds of gateways. A new protocol is a row here and in `programs.py` (docs/extending.md)."""
 
 import re
 from collections.abc import Mapping, Sequence
@@ -11,7 +11,6 @@ class GatewayKind(NamedTuple):
     """The gateways of one protocol."""
 
     letter: str  # with a number it is a gateway's name
-    module: str  # the process' program
     spoken: str  # the protocol, as shown to people
     log_on: str  # how clients log on, for people; {venue}: the gateway's CompID, {address}: where
     # it is, {web} and {plain}: what precedes the address, with TLS and without
@@ -27,7 +26,6 @@ class GatewayKind(NamedTuple):
 KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for it
     "binary": GatewayKind(
         letter="g",
-        module="oms.gateways.binary.main",
         spoken="SoupBinTCP, OUCH 5.0",
         log_on="use a user name and its password",
         protocol=Protocol.OUCH,
@@ -35,7 +33,6 @@ KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for
     ),
     "fix": GatewayKind(
         letter="f",
-        module="oms.gateways.fix.main",
         spoken="FIX 4.2, 4.4 and 5.0 SP2",
         log_on="set SenderCompID to a user name, TargetCompID to {venue}, and Password (554)",
         protocol=Protocol.FIX,
@@ -43,7 +40,6 @@ KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for
     ),
     "http": GatewayKind(
         letter="h",
-        module="oms.gateways.http.main",
         spoken="HTTP and WebSocket",
         log_on=(
             "open {web}://{address}/, or"
@@ -54,7 +50,6 @@ KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for
     ),
     "grpc": GatewayKind(
         letter="r",
-        module="oms.gateways.grpc.main",
         spoken="gRPC",
         log_on=(
             """grpcurl {plain}-d '{{"user": "USER", "password": "PASSWORD"}}' {address}"""
@@ -74,7 +69,6 @@ KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for
     ),
     "itch": GatewayKind(
         letter="i",
-        module="oms.gateways.itch.main",
         spoken="SoupBinTCP, ITCH 5.0",
         log_on="use a user name and its password",
         protocol=Protocol.OUCH,
@@ -84,7 +78,6 @@ KINDS: Final = {  # by the name that `venue.toml` and `oms gateway add` have for
     ),
     "fix-md": GatewayKind(
         letter="m",
-        module="oms.gateways.fix_md.main",
         spoken="FIX market data",
         log_on=(
             "set SenderCompID to a user name, TargetCompID to {venue}, Password (554),"

@@ -9,7 +9,8 @@ from pathlib import Path
 from typing import Final
 
 from oms.datadir.folder import open_folder
-from oms.datadir.processes import COMPANIONS, HISTORY, Processes, Program
+from oms.datadir.processes import HISTORY, Processes, Program
+from oms.datadir.programs import PROGRAMS
 
 _MARKER: Final = f"{HISTORY}.on-demand"
 
@@ -42,5 +43,5 @@ def start_if_allowed(data: Path) -> bool:
     processes = Processes(folder.run, folder.logs)
     with processes.locked():
         settings.touch(mode=0o600)
-        processes.start(Program(HISTORY, COMPANIONS[HISTORY], settings))
+        processes.start(Program(HISTORY, PROGRAMS[HISTORY], settings))
     return True

@@ -23,6 +23,7 @@ import msgspec
 from oms.config.venue_kind import is_test_venue
 from oms.datadir.guardian import MARK, marked
 from oms.datadir.launcher import MESSAGE_BYTES_MAX, PLACEHOLDER, Fork, Import
+from oms.datadir.programs import PROGRAMS
 from oms.runtime.children import module_command
 from oms.runtime.inheritance import inherited_state
 from oms.runtime.release import installed_version
@@ -47,7 +48,7 @@ class Launcher:
         try:
             with theirs, open(log, "ab", opener=_open_private) as output:
                 self._process = subprocess.Popen(  # noqa: S603  # our own program
-                    [*enter, *module_command("oms.datadir.launcher"), PLACEHOLDER],
+                    [*enter, *module_command(PROGRAMS["launcher"]), PLACEHOLDER],
                     env=environment,
                     stdin=theirs.fileno(),
                     stdout=output,

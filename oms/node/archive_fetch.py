@@ -16,6 +16,7 @@ from typing import Final
 import msgspec
 
 from oms.config import NodeSettings
+from oms.datadir.programs import PROGRAMS
 from oms.messages.link import Status
 from oms.replication.segment_maker import sync_folder, write_aside
 from oms.runtime import children
@@ -25,7 +26,6 @@ MARKER: Final = "fetch-archive"
 # The fetching process exits with this code if the remaining days can only be on nodes whose keys
 # are unknown.
 EXIT_UNKNOWN_KEYS: Final = 3
-_MODULE: Final = "oms.backup.fetching"
 _POLL_S: Final = 0.1
 _RETRY_MAX_S: Final = 30.0
 
@@ -94,7 +94,7 @@ class ArchiveFetch:
     def _fetch(self, status: Status) -> int:
         try:
             with subprocess.Popen(  # noqa: S603  # The command is this package's own module.
-                children.module_command(_MODULE),
+                children.module_command(PROGRAMS["archive-fetch"]),
                 stdin=subprocess.PIPE,
                 env=children.child_environment(),
             ) as process:

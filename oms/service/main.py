@@ -16,8 +16,8 @@ import msgspec
 
 from oms.config import SettingsError, load
 from oms.datadir import reserved_cores
-from oms.datadir.gateway_kinds import KINDS
 from oms.datadir.processes import COMPANIONS, Processes, Program
+from oms.datadir.programs import PROGRAMS
 from oms.errors import CommandRejected
 from oms.runtime import first_process, hangup
 from oms.runtime.children import WITHOUT_BLAS_THREADS
@@ -25,7 +25,6 @@ from oms.runtime.process_log import Log, report_failed_start
 from oms.service.exit_codes import exit_code
 from oms.service.listening import find_own_addresses
 
-_NODE_MODULE: Final = "oms.node.main"
 PREDECESSOR_WAIT_S: Final = 5.0  # The process of an earlier start may be about to exit.
 
 
@@ -42,14 +41,14 @@ class _Venue(msgspec.Struct):
 
 def program(data: Path, name: str) -> Program:
     if name in COMPANIONS and (data / "cluster.toml").exists():  # an operator's folder has no other
-        return Program(name, COMPANIONS[name], data / f"{name}.toml")
+        return Program(name, PROGRAMS[name], data / f"{name}.toml")
     venue = load(data / "venue.toml", _Venue)
     protocols = {gateway.name: gateway.protocol for gateway in venue.gateways}
     if name in protocols:
-        return Program(name, KINDS[protocols[name]].module, data / name / "gateway.toml")
+        return Program(name, PROGRAMS[protocols[name]], data / name / "gateway.toml")
     if name in COMPANIONS:
-        return Program(name, COMPANIONS[name], data / f"{name}.toml")
-    return Program(name, _NODE_MODULE, data / name / "node.toml")
+        return Program(name, PROGRAMS[name], data / f"{name}.toml")
+    return Program(name, PROGRAMS["node"], data / name / "node.toml")
 
 
 def exit_if_sealed(data: Path) -> None:

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from oms.datadir.processes import COMPANIONS, HISTORY, TIMETABLE
+from oms.datadir.programs import PROGRAMS
 
 USER: Final = "quorate"
 TARGET: Final = "quorate.target"
@@ -112,13 +113,14 @@ def _companion_unit(place: Place, name: str) -> str:
 
 
 def _service_unit(place: Place, name: str, *, what: str, more: str) -> str:
+    program = f"{quoted(place.python)} -P -m {PROGRAMS['service']}"
     return _SERVICE.format(
         what=what,
         more=more,
         user=USER,
         target=TARGET,
         slice=SLICE,
-        command=f"{quoted(place.python)} -P -m oms.service.main --data {quoted(place.data)} {name}",
+        command=f"{program} --data {quoted(place.data)} {name}",
         data=quoted(place.data),
     )
 

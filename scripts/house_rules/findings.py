@@ -11,6 +11,8 @@ MESSAGES = {
     " move the code down, or pass the value in",
     "separation": "this package must not depend on {name} (scripts/tidy.toml)",
     "cycle": "too many files import each other: {name}; move what they share to a new file",
+    "program": "{name} is not a module outside oms.cli: a venue's program belongs in a lower"
+    " layer, such as oms.local.companions",
     "imports": "{folder} may not import {name} (ARCHITECTURE.md, Packages and dependencies): it"
     " may import {ours}; move the code to the folder it belongs to, or hand the value in",
     "pure": "{folder} decides, so it never imports {name} (ARCHITECTURE.md, Pure inside): take"

@@ -7,7 +7,7 @@ import ast
 import re
 import sys
 import tomllib
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path, PurePosixPath
 
@@ -124,7 +124,7 @@ def check_pure_floats(source: Source, table: Table) -> Iterator[Finding]:
             yield finding(source.path, getattr(node, "lineno", 1), "floats")
 
 
-def check_unused(sources: list[Source], table: Table) -> Iterator[Finding]:
+def check_unused(sources: list[Source], entry_points: Collection[str]) -> Iterator[Finding]:
     """A module that is imported nowhere is dead, or an entry point that must be listed."""
     imported = {
         name[:end]
@@ -133,7 +133,7 @@ def check_unused(sources: list[Source], table: Table) -> Iterator[Finding]:
     }
     for source in sources:
         is_ours = source.path.startswith(("oms/", "gateways/"))
-        is_started = source.module in table.entry_points or PurePosixPath(source.path).stem in {
+        is_started = source.module in entry_points or PurePosixPath(source.path).stem in {
             "__init__",
             "__main__",
         }

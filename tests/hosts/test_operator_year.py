@@ -66,7 +66,7 @@ def test_another_address_and_a_boot_stop_nobody(
     assert "oms install-systemd --data /srv/site/operator" in said
     venue.follow("Run the trading schedule and the reporting process")
     healthy(venue)
-    timetables = "grep -ls 'oms[.]timetable[.]main' /proc/[0-9]*/cmdline | wc -l"
+    timetables = "grep -ls '[.]timetable[.]main' /proc/[0-9]*/cmdline | wc -l"
     assert venue.operator.type(timetables) == "1\n", "the unit replaces the command's process"
     places = json.loads((venue.operator.root / SITE / "metrics.json").read_text())
     assert {one["labels"]["process"] for one in places} >= {"timetable"}

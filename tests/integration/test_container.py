@@ -110,7 +110,7 @@ def test_what_the_container_runs_ends_when_it_is_told_to(tmp_path):
         until grep -q 'takes orders' venue.log; do kill -0 $venue; sleep 0.1; done
     """
     followed = """
-        until now=$(pgrep -f oms[.]timetable | grep -vx $before); do kill -0 $venue; sleep 0.1; done
+        until now=$(pgrep -f [.]timetable[.] | grep -vx $before); do kill -0 $venue; sleep 0.1; done
     """
     script = f"""
         ip link set lo up
@@ -129,7 +129,7 @@ def test_what_the_container_runs_ends_when_it_is_told_to(tmp_path):
         {sys.executable} -c '{OUCH_LOGIN}' ''
         before=none; {followed}
         kill $venue; wait $venue
-        ! grep -lE 'oms[.](node|local[.]companions[.]control)' /proc/[0-9]*/cmdline
+        ! grep -lE 'node[.]main|companions[.]control' /proc/[0-9]*/cmdline
     """
     done = subprocess.run(
         [*ALONE, "bash", "-euc", script], cwd=tmp_path, env=os.environ | {"PYTHONPATH": str(ROOT)},

@@ -13,7 +13,8 @@ import pytest
 from oms.cli.admin import timetable as verbs
 from oms.cli.admin.administrator import typed
 from oms.config import SettingsError
-from oms.datadir.processes import COMPANIONS, TIMETABLE
+from oms.datadir.processes import TIMETABLE
+from oms.datadir.programs import PROGRAMS
 from oms.messages import link, views
 from oms.messages.enums import CommandKind, EventKind, Phase
 from oms.messages.event_records import unpack_events
@@ -32,7 +33,7 @@ AHEAD_NS = 5 * round(TIMETABLE_LOOK_S * 1e9)  # the process waits for the very m
 @pytest.fixture
 def venue(tmp_path, monkeypatch):
     """Three nodes and a timetable's process, not started; `clock` in the data folder is theirs."""
-    monkeypatch.setitem(COMPANIONS, TIMETABLE, MODULE)
+    monkeypatch.setitem(PROGRAMS, TIMETABLE, MODULE)
     with node_venue(tmp_path, node_module=MODULE, is_test=True) as made:
         written(made.folder.path, NIGHT)
         set_skew(clock_file(made.timetable), 0)

@@ -14,7 +14,7 @@ from collections.abc import Mapping
 import pytest
 
 from oms.cli import main as command_line
-from oms.local import venue
+from oms.datadir.programs import PROGRAMS
 
 NODE_MODULE = "OMS_TEST_NODE_MODULE"
 
@@ -32,7 +32,7 @@ def oms_here(
         patch.setattr(sys, "argv", ["oms", *words])
         patch.setattr(sys, "stdout", said)
         patch.setattr(sys, "stderr", said if is_merged else complained)
-        patch.setattr(venue, "_NODE_MODULE", environment.get(NODE_MODULE, venue._NODE_MODULE))
+        patch.setitem(PROGRAMS, "node", environment.get(NODE_MODULE, PROGRAMS["node"]))
         try:
             command_line.main()
         except SystemExit as end:
@@ -46,5 +46,5 @@ def oms_here(
 
 
 if __name__ == "__main__":
-    venue._NODE_MODULE = os.environ[NODE_MODULE]  # type: ignore[misc]
+    PROGRAMS["node"] = os.environ[NODE_MODULE]
     command_line.main()

@@ -26,6 +26,7 @@ from oms.datadir.folder import DataFolder
 from oms.datadir.gateway_kinds import KINDS
 from oms.datadir.ports import free_ports
 from oms.datadir.processes import COMPANIONS, Processes
+from oms.datadir.programs import PROGRAMS
 from oms.local.new_venue import format_folder
 from oms.local.replacement import check_new_name
 from oms.local.site import make_site, parse
@@ -242,7 +243,7 @@ def test_a_machine_is_told_what_it_needs_and_no_more(
 def test_every_name_becomes_the_process_that_oms_up_would_start(folder: DataFolder) -> None:
     for gateway in folder.venue.gateways:
         found = service.program(folder.path, gateway.name)
-        assert found.module == KINDS[gateway.protocol].module
+        assert found.module == PROGRAMS[gateway.protocol]
         assert found.settings == folder.gateway_settings(gateway.name)
     found = service.program(folder.path, "n2")
     assert (found.module, found.settings) == ("oms.node.main", folder.node_settings("n2"))

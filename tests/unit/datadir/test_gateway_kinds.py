@@ -2,7 +2,6 @@
 
 import tomllib
 from importlib.metadata import PackageNotFoundError
-from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
@@ -15,6 +14,7 @@ from oms.datadir.folder import GatewayAddress, VenueFile, open_folder
 from oms.datadir.gateway_kinds import KINDS, Gateway, is_installed, new_venues_others
 from oms.datadir.listening import places
 from oms.datadir.ports import free_ports
+from oms.datadir.programs import PROGRAMS
 from oms.local.new_venue import format_folder
 from oms.local.process_folders import add_gateway, next_gateway
 from oms.local.site import GATEWAY_PORTS
@@ -28,7 +28,7 @@ def test_the_default_ports_leave_the_second_port_of_an_itch_gateway_free():
 
 def test_every_kind_has_a_program_and_names_of_its_own() -> None:
     """Two kinds with one letter would have one folder."""
-    assert all(find_spec(kind.module) for kind in KINDS.values())
+    assert KINDS.keys() <= PROGRAMS.keys()
     assert len({kind.letter for kind in KINDS.values()}) == len(KINDS)
 
 

@@ -11,13 +11,16 @@ import subprocess
 import sys
 import time
 from contextlib import ExitStack
+from importlib.util import find_spec
+from pathlib import Path
 
 import psutil
 import pytest
 
 from oms.datadir import launchers
 from oms.datadir.gateway_kinds import KINDS
-from oms.datadir.processes import COMPANIONS, Processes, Program
+from oms.datadir.processes import Processes, Program
+from oms.datadir.programs import PROGRAMS
 from oms.runtime.children import child_environment
 
 PROBE = """
@@ -263,13 +266,19 @@ generators = [
 ]
 assert generators == [random._inst], generators  # Python seeds this one again after a fork.
 assert "numpy.random" not in sys.modules
+assert not {"oms.cli", "rich", "typer"} & sys.modules.keys()
 print(sorted(set(drawn)))
 """
 
 
+@pytest.mark.parametrize("module", PROGRAMS.values())
+def test_every_program_can_be_started_by_name(module):
+    assert '\nif __name__ == "__main__":' in Path(find_spec(module).origin).read_text()
+
+
 def test_importing_the_programs_creates_no_thread_socket_secret_or_generator():
-    modules = ["oms.node.main", *COMPANIONS.values()]
-    modules += [name for kind in KINDS.values() for name in (kind.module, *kind.late_imports)]
+    modules = list(PROGRAMS.values())
+    modules += [name for kind in KINDS.values() for name in kind.late_imports]
     done = subprocess.run(
         [sys.executable, "-c", IMPORTS, *modules],
         env=child_environment() | {"OPENBLAS_NUM_THREADS": "1"},

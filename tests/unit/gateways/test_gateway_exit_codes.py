@@ -14,6 +14,7 @@ import uvloop
 
 from oms.config import GatewaySettings, NodeAddress, SettingsError
 from oms.datadir.gateway_kinds import KINDS
+from oms.datadir.programs import PROGRAMS
 from oms.gateways import process
 from oms.gateways.binary.main import Gateway
 from oms.link.directory import DirectoryIndex
@@ -33,7 +34,7 @@ def test_settings_that_may_come_and_settings_that_are_wrong(
     if text is not None:
         settings.write_text(text)
     done = subprocess.run(
-        [sys.executable, "-m", KINDS[kind].module, "--settings", str(settings)],
+        [sys.executable, "-m", PROGRAMS[kind], "--settings", str(settings)],
         capture_output=True,
         text=True,
         check=False,

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from scripts import tidy
-from scripts.house_rules import documents, folders, layers, wording
+from scripts.house_rules import documents, folders, layers, programs, wording
 from scripts.house_rules.findings import MESSAGES
 from scripts.house_rules.sources import Source
 
@@ -117,7 +117,7 @@ def test_a_module_nobody_imports_is_found() -> None:
     used = Source("oms/wire/used.py", HEADER)
     dead = Source("oms/wire/dead.py", HEADER)
     user = Source("oms/cli/main.py", HEADER + "from oms.wire import used\n")
-    found = list(folders.check_unused([used, dead, user], TABLE))
+    found = list(folders.check_unused([used, dead, user], TABLE.entry_points))
     assert [one.path for one in found] == ["oms/wire/dead.py"]
 
 
@@ -229,3 +229,13 @@ def test_a_long_cycle_of_files_is_found(count, guard, expected):
         for at in range(count)
     ]
     assert [one.rule for one in layers.check_cycles(sources)] == expected
+
+
+@pytest.mark.parametrize(
+    ("module", "expected"),
+    [("oms.local.one", []), ("oms.cli.one", ["program"]), ("oms.local.missing", ["program"])],
+)
+def test_a_venues_program_exists_outside_the_command_line(module, expected):
+    table = Source(programs.TABLE, f'PROGRAMS = {{"one": "{module}"}}')
+    sources = [table, Source("oms/local/one.py", ""), Source("oms/cli/one.py", "")]
+    assert [one.rule for one in programs.check_programs(sources)] == expected
