@@ -17,7 +17,7 @@ from oms.gateways.api.day_trades import DayTrades
 from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.problems import Refusal
-from oms.gateways.api.stored_trades import last_event_seq
+from oms.history.queries.stored_trades import last_event_seq
 from oms.messages.views import AccountView
 
 EARLIER_DAYS: Final = 4  # Day trades are counted on so many trading days before the current one.

@@ -13,10 +13,10 @@ from oms.gateways.api.calls import Call
 from oms.gateways.api.candles import Candle, Interval, candles
 from oms.gateways.api.computed_bars import computed_past, with_past
 from oms.gateways.api.hours import time_zone
-from oms.gateways.api.minutes import DAY_MINUTES, DAY_NS, MINUTE_NS
 from oms.gateways.api.steps import in_steps
 from oms.gateways.api.text import write_decimal, write_time
 from oms.gateways.api.trade_history import DIGITS
+from oms.history.queries.minutes import DAY_MINUTES, DAY_NS, MINUTE_NS
 
 PAGE_BARS_MAX: Final = 1_000
 SEARCHED_DAYS_MIN: Final = 31

@@ -11,10 +11,10 @@ from decimal import Decimal
 from typing import Final, NamedTuple
 
 from oms.gateways.api.adjusted_bars import Adjustment, adjusted_bars
-from oms.gateways.api.minutes import DAY_MINUTES, FOREVER, MINUTE_NS, Bar, TradeRange, join
 from oms.gateways.api.steps import in_steps
 from oms.gateways.api.trade_history import DIGITS, BarQuery, TapeSnapshot
 from oms.gateways.api.venue import Venue
+from oms.history.queries.minutes import DAY_MINUTES, FOREVER, MINUTE_NS, Bar, TradeRange, join
 
 WEEK_MINUTES: Final = 7 * DAY_MINUTES
 _SECOND_NS: Final = 1_000_000_000

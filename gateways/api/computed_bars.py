@@ -19,11 +19,11 @@ from oms.admin.trading_day import trading_day
 from oms.datadir import paper_mark
 from oms.gateways.api.adjusted_bars import Adjustment, combined
 from oms.gateways.api.candles import Candle, Interval
-from oms.gateways.api.minutes import DAY_MINUTES, DAY_NS, MINUTE_NS
 from oms.gateways.api.steps import in_steps
 from oms.gateways.api.text import NS
 from oms.gateways.api.trade_history import DIGITS
 from oms.gateways.api.venue import Venue
+from oms.history.queries.minutes import DAY_MINUTES, DAY_NS, MINUTE_NS
 lazy from oms.gateways.api.random_past import random_walk
 
 _LENGTH_NS: Final = 5 * 365 * DAY_NS

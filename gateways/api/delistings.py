@@ -12,8 +12,8 @@ from oms.gateways.api.names import Names
 from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.reader import EventReader
-from oms.gateways.api.stored_trades import last_event_seq
 from oms.history import payments
+from oms.history.queries.stored_trades import last_event_seq
 from oms.messages.corporate_actions import Payment, payment_at
 from oms.messages.enums import EventKind, LaterKind
 from oms.messages.views import Directory

@@ -15,10 +15,10 @@ from oms.bounds import EVENT_BYTES, ORDER_QTY_MAX
 from oms.gateways.api import contract as c
 from oms.gateways.api import fields, ticks
 from oms.gateways.api import stream_messages as m
-from oms.gateways.api.minutes import FOREVER
 from oms.gateways.api.names import Label, Names
 from oms.gateways.api.order_states import Fill, Rejection
 from oms.gateways.api.text import AMOUNTS_KEPT, write_decimal, write_time
+from oms.history.queries.minutes import FOREVER
 from oms.messages import words
 from oms.messages.enums import DayLimit, EventKind
 from oms.messages.event_records import (

@@ -12,7 +12,7 @@ from msgspec import Meta
 from msgspec.structs import replace
 
 from oms.gateways.api import contract as c
-from oms.gateways.api import day_queries, describe
+from oms.gateways.api import describe
 from oms.gateways.api.calls import Answer, Call, Limit, NoParameters, since_ns
 from oms.gateways.api.channels import AccountContent
 from oms.gateways.api.cutoffs import Cutoff
@@ -22,6 +22,7 @@ from oms.gateways.api.past_days import DayQuery, describe_execution
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.steps import Steps, in_steps
 from oms.gateways.api.venue import Venue
+from oms.history.queries import day_queries
 from oms.history.standings import standing_of
 from oms.messages.order import OrderState
 

@@ -15,13 +15,14 @@ from typing import Final, NamedTuple, TypeVar
 from msgspec import json
 
 from oms.gateways.api import contract as c
-from oms.gateways.api import day_queries, describe, stored_gaps, stored_trades
-from oms.gateways.api.minutes import FOREVER, MINUTE_NS, MINUTES_MAX, Bar, TradeRange
+from oms.gateways.api import describe
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.steps import in_steps
 from oms.gateways.api.text import write_decimal, write_time
 from oms.history import damage_mark
 from oms.history.gaps import MissingDays, missing_days
+from oms.history.queries import day_queries, stored_gaps, stored_trades
+from oms.history.queries.minutes import FOREVER, MINUTE_NS, MINUTES_MAX, Bar, TradeRange
 from oms.history.reports import FILLS, default_date
 from oms.history.sqlite_library import unmet_requirement
 from oms.history.standings import COLUMNS, standing_of

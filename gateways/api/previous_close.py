@@ -13,11 +13,11 @@ from oms.gateways.api.adjusted_bars import Adjustment, adjusted_price, known_adj
 from oms.gateways.api.candles import Interval, amount_of, candles
 from oms.gateways.api.computed_bars import adjusted_candle, computed_past, with_past
 from oms.gateways.api.hours import time_zone
-from oms.gateways.api.minutes import DAY_MINUTES
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.steps import in_steps
 from oms.gateways.api.trade_history import DIGITS
 from oms.gateways.api.venue import Venue
+from oms.history.queries.minutes import DAY_MINUTES
 from oms.messages.views import InstrumentView
 
 

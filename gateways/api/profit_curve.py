@@ -15,12 +15,12 @@ from typing import NamedTuple
 from oms.gateways.api.adjusted_bars import Adjustment, adjusted_price, known_adjustments
 from oms.gateways.api.candles import amount_of
 from oms.gateways.api.holdings import Holding, money
-from oms.gateways.api.minutes import MINUTE_NS, TradeRange
 from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.steps import in_steps
-from oms.gateways.api.stored_trades import Split
 from oms.gateways.api.turnovers import todays_settlements
 from oms.gateways.api.venue import Venue
+from oms.history.queries.minutes import MINUTE_NS, TradeRange
+from oms.history.queries.stored_trades import Split
 from oms.messages.corporate_actions import payment_for
 from oms.messages.enums import Side
 from oms.messages.words import MONEY_DIGITS

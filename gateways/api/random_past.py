@@ -25,7 +25,7 @@ from oms.gateways.api.hour_shapes import (
     random_bytes,
     shapes,
 )
-from oms.gateways.api.minutes import MINUTE_NS
+from oms.history.queries.minutes import MINUTE_NS
 
 _DIGITS: Final = 8  # Prices have this many decimals until they are rounded to cents.
 _CENT: Final = 10 ** (_DIGITS - 2)

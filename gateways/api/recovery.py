@@ -18,7 +18,7 @@ from oms.gateways.api.reader import EventReader
 from oms.gateways.api.scale_history import ScaleHistory, read_scales
 from oms.gateways.api.set_prices import SetPrices
 from oms.gateways.api.split_fractions import SplitFractions
-from oms.gateways.api.stored_trades import Dividend
+from oms.history.queries.stored_trades import Dividend
 from oms.messages.corporate_actions import action_at
 from oms.messages.enums import CommandKind, EventKind, LaterKind
 from oms.messages.event_records import unpack_event

@@ -8,11 +8,11 @@ import sqlite3
 from functools import partial
 from typing import Final, NamedTuple
 
-from oms.gateways.api import stored_trades
-from oms.gateways.api.minutes import FOREVER
 from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.reader import EventReader
+from oms.history.queries import stored_trades
+from oms.history.queries.minutes import FOREVER
 from oms.messages.event_records import Event
 
 _LAST_DAY_START: Final = """

@@ -17,7 +17,7 @@ from oms.gateways.api.delistings import IS_OF_TODAY
 from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.reader import EventReader
-from oms.gateways.api.stored_trades import last_event_seq
+from oms.history.queries.stored_trades import last_event_seq
 
 _PAYMENTS: Final = f"""
 SELECT account_id, log_index, time_ns, currency_id, amount_e4 FROM move_rows AS m

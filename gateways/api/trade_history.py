@@ -14,17 +14,17 @@ from fractions import Fraction
 from functools import partial
 from typing import Final, NamedTuple, TypeVar
 
-from oms.gateways.api import stored_trades
 from oms.gateways.api.channels import Channel
-from oms.gateways.api.minutes import DAY_NS, FOREVER, MINUTE_NS, Bar, Trade, TradeRange
 from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.reader import EventReader
 from oms.gateways.api.recovery import Recovery
 from oms.gateways.api.steps import in_steps
-from oms.gateways.api.stored_trades import Dividend, Split
 from oms.gateways.api.tape import EventsGoneError, Start, Tape
 from oms.gateways.api.text import write_time
+from oms.history.queries import stored_trades
+from oms.history.queries.minutes import DAY_NS, FOREVER, MINUTE_NS, Bar, Trade, TradeRange
+from oms.history.queries.stored_trades import Dividend, Split
 from oms.messages.views import InstrumentView
 
 DIGITS: Final = 4  # of every amount

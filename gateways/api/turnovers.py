@@ -13,8 +13,8 @@ from oms.gateways.api.account_history import AccountHistory, Turnover
 from oms.gateways.api.adjusted_bars import Adjustment, known_adjustments
 from oms.gateways.api.delistings import ClosedPosition
 from oms.gateways.api.split_fractions import SettledFraction
-from oms.gateways.api.stored_trades import Split
 from oms.gateways.api.venue import Venue
+from oms.history.queries.stored_trades import Split
 from oms.messages.corporate_actions import payment_for
 from oms.messages.words import MONEY_DIGITS
 

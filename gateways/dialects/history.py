@@ -8,13 +8,13 @@ is not available. A request for the newest rows that has no start returns the ro
 from decimal import Decimal
 from typing import Final, NamedTuple
 
-from oms.gateways.api import minutes
 from oms.gateways.api.adjusted_bars import adjusted_price, in_present_shares
 from oms.gateways.api.candles import Candle, amount_of, candle_of
-from oms.gateways.api.minutes import TradeRange
 from oms.gateways.api.steps import in_steps
 from oms.gateways.api.trade_history import DIGITS, BarQuery
 from oms.gateways.dialects.table import DialectRequest
+from oms.history.queries import minutes
+from oms.history.queries.minutes import TradeRange
 
 FOREVER: Final = minutes.FOREVER
 

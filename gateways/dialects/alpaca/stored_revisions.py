@@ -13,9 +13,9 @@ from msgspec.structs import replace
 
 from oms.gateways.api import contract as c
 from oms.gateways.api.holdings import money
-from oms.gateways.api.stored_trades import last_event_seq
 from oms.gateways.api.text import write_time
 from oms.gateways.dialects import queries
+from oms.history.queries.stored_trades import last_event_seq
 
 _ORDER: Final = "SELECT first_seq FROM order_rows WHERE order_id = ?"
 _EVENTS: Final = """

@@ -11,7 +11,6 @@ from decimal import Decimal
 from functools import partial
 from typing import Final, NamedTuple
 
-from oms.gateways.api.minutes import Bar
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.text import read_time
 from oms.gateways.dialects import queries
@@ -20,6 +19,7 @@ from oms.gateways.dialects.binance.amounts import write_amount
 from oms.gateways.dialects.connection import JsonMessage
 from oms.gateways.dialects.history import PublicTrade
 from oms.gateways.dialects.table import DialectRequest
+from oms.history.queries.minutes import Bar
 from oms.messages.words import NS_PER_MS
 
 SLOW_S: Final = 1.0

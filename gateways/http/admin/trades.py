@@ -10,9 +10,9 @@ from oms.gateways.api.fields import SeqText
 from oms.gateways.api.names import Names
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.roles import Role, require_administration, require_role
-from oms.gateways.api.stored_trades import last_event_seq
 from oms.gateways.api.text import write_decimal, write_time
 from oms.gateways.http.admin import contract as a
+from oms.history.queries.stored_trades import last_event_seq
 from oms.messages.decimals import SCALE
 
 _ROLES: Final = (Role.ADMINISTRATOR, Role.AUDITOR)

@@ -6,9 +6,10 @@ from contextlib import closing
 
 import pytest
 
-from oms.gateways.api import contract, day_queries, order_states, past_days
+from oms.gateways.api import contract, order_states, past_days
 from oms.gateways.api.live_orders import LiveOrders
 from oms.gateways.grpc.messages import to_message
+from oms.history.queries import day_queries
 from oms.history.store import FILE, Store
 from oms.messages.enums import Side
 from tests.properties.test_history_gaps import log_without, update

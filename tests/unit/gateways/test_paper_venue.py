@@ -7,11 +7,11 @@ import pytest
 from oms.datadir import drill_mark, paper_mark
 from oms.datadir.paper_mark import PaperMark
 from oms.gateways.api import past_days
-from oms.gateways.api.minutes import DAY_NS
 from oms.gateways.api.previous_close import previous_close
 from oms.gateways.api.repeats import REPEATED_WITHIN_S
 from oms.gateways.api.text import NS, read_time, write_time
 from oms.gateways.testvenue.midnight_hold import MidnightHold
+from oms.history.queries.minutes import DAY_NS
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase
 from oms.timetable import paper_days

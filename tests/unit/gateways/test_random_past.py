@@ -16,8 +16,8 @@ from oms.datadir import paper_mark
 from oms.gateways.api import random_past
 from oms.gateways.api.candles import WEEK_MINUTES, Interval
 from oms.gateways.api.computed_bars import ComputedPast, RandomPast, computed_past
-from oms.gateways.api.minutes import DAY_MINUTES, DAY_NS, FOREVER, MINUTE_NS
 from oms.gateways.api.text import read_time
+from oms.history.queries.minutes import DAY_MINUTES, DAY_NS, FOREVER, MINUTE_NS
 
 BEGAN_NS = read_time("2026-03-04T15:23:20Z")
 NEW_YORK = ZoneInfo("America/New_York")

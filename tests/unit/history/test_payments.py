@@ -7,9 +7,9 @@ from decimal import Decimal
 import pyarrow.parquet as pq
 import pytest
 
-from oms.gateways.api import stored_trades
 from oms.history import pages, reports, splits
 from oms.history.following import follow, open_projector
+from oms.history.queries import stored_trades
 from oms.history.store import FILE, Store
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c

@@ -12,8 +12,8 @@ from fractions import Fraction
 from itertools import islice
 from typing import Final, NamedTuple
 
-from oms.gateways.api.minutes import FOREVER, Bar, Trade, TradeRange, bar_of, join
 from oms.history.positions import BLOCK_BITS
+from oms.history.queries.minutes import FOREVER, Bar, Trade, TradeRange, bar_of, join
 
 # CROSS JOIN fixes the order of the tables. The rows of other instruments are skipped in SQLite.
 _FILLS_FROM: Final = """
