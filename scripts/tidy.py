@@ -12,7 +12,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parent.parent))  # `scripts` is no package that is installed
 
-from scripts.house_rules import documents, files, folders, layers, programs, releases, wording
+from scripts.house_rules import documents, files, folders, layers, programs, releases, sql, wording
 from scripts.house_rules.findings import Finding
 from scripts.house_rules.sources import Source, read_sources
 
@@ -28,6 +28,7 @@ def check_source(source: Source, table: folders.Table) -> list[Finding]:
         *layers.check_layers(source, table),
         *folders.check_pysyncobj(source),
         *folders.check_pickle(source),
+        *sql.check_sql(source, table),
         *files.check_cython(source),
         *files.check_python(source),
         *folders.check_pure_floats(source, table),

@@ -9,6 +9,7 @@ import asyncio
 import heapq
 import sqlite3
 from collections import defaultdict
+from collections.abc import Iterable
 from contextlib import suppress
 from functools import partial
 from typing import Final, NamedTuple
@@ -17,30 +18,12 @@ from oms.gateways.api.day_trades import DayTrades
 from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.problems import Refusal
-from oms.history.queries.stored_trades import last_event_seq
+from oms.history.queries import account_fills
+from oms.history.queries.account_times import created_ns
+from oms.history.queries.progress import last_event_seq
 from oms.messages.views import AccountView
 
 EARLIER_DAYS: Final = 4  # Day trades are counted on so many trading days before the current one.
-
-_CREATED: Final = """
-SELECT time_ns FROM admin
-WHERE command = 'ADD_ACCOUNT' AND result = 'APPLIED' AND json_extract(fields, '$.account_id') = ?
-ORDER BY log_index LIMIT 1
-"""
-_FILLS: Final = """
-SELECT f.day, f.instrument_id, iif(k.side = 'BUY', f.quantity_e4, -f.quantity_e4), f.shares_e4,
-  f.event_seq, f.busted_seq
-FROM fill_rows AS f JOIN kinds AS k USING (kind)
-  JOIN entries AS e ON e.event_seq = f.event_seq - f.place
-WHERE f.account_id = :account_id AND e.time_ns > :reset_ns AND {}
-ORDER BY f.day, f.event_seq
-"""
-_EARLIER_FILLS: Final = _FILLS.format(
-    "f.day IN (SELECT day FROM days WHERE last_seq < :day_seq ORDER BY day DESC LIMIT :day_count)"
-)
-_TODAYS_FILLS: Final = _FILLS.format(
-    "f.day = (SELECT min(day) FROM days WHERE last_seq >= :day_seq) AND f.event_seq <= :seq"
-)
 
 
 class Period(NamedTuple):
@@ -115,23 +98,20 @@ class AccountFacts:
             with suppress(Refusal):
                 await database.catch_up(0, is_fresh=True)
         if self._created_ns is None:
-            self._created_ns = await database.try_to_read(partial(_created_ns, account_id))
+            self._created_ns = await database.try_to_read(lambda db: created_ns(db, account_id))
         if self._earlier_count is None:
             read = partial(_earlier_day_trades, account_id, period)
             self._earlier_count = await database.try_to_read(read)
-
-
-def _created_ns(account_id: int, db: sqlite3.Connection) -> int | None:
-    row = db.execute(_CREATED, (account_id,)).fetchone()
-    return None if row is None else int(row[0])
 
 
 def _earlier_day_trades(account_id: int, period: Period, db: sqlite3.Connection) -> int | None:
     """Returns None if the database does not have those days completely."""
     if last_event_seq(db) < max(period.day_seq, period.bust_seq):
         return None
-    values = period._asdict() | {"account_id": account_id, "day_count": EARLIER_DAYS}
-    return sum(one.count for one in _count_by_day(db.execute(_EARLIER_FILLS, values)))
+    fills = account_fills.of_earlier_days(
+        db, account_id, day_seq=period.day_seq, day_count=EARLIER_DAYS, reset_ns=period.reset_ns
+    )
+    return sum(one.count for one in _count_by_day(fills))
 
 
 def _todays_day_trades(
@@ -140,11 +120,13 @@ def _todays_day_trades(
     """Returns None if the database has not reached the event `seq`."""
     if last_event_seq(db) < max(seq, period.bust_seq):
         return None
-    values = period._asdict() | {"account_id": account_id, "seq": seq}
-    return next(iter(_count_by_day(db.execute(_TODAYS_FILLS, values))), DayTrades())
+    fills = account_fills.of_today(
+        db, account_id, day_seq=period.day_seq, until_seq=seq, reset_ns=period.reset_ns
+    )
+    return next(iter(_count_by_day(fills)), DayTrades())
 
 
-def _count_by_day(fills: sqlite3.Cursor) -> list[DayTrades]:
+def _count_by_day(fills: Iterable[account_fills.PositionChange]) -> list[DayTrades]:
     days: defaultdict[int, DayTrades] = defaultdict(DayTrades)
     # A stored position includes the fills that were busted only later. This heap has, for each of
     # them, the event of the bust, the instrument and the change.

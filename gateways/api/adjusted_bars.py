@@ -11,8 +11,8 @@ from operator import attrgetter
 from typing import Final
 
 from oms.gateways.api.trade_history import DIGITS, BarQuery, TradeHistory
+from oms.history.queries.corporate_actions import Dividend, Split
 from oms.history.queries.minutes import MINUTE_NS, Bar, Trade, TradeRange, bar_of
-from oms.history.queries.stored_trades import Dividend, Split
 from oms.messages.corporate_actions import price_fall
 
 _PAGE_TRADES: Final = 1_000

@@ -15,6 +15,8 @@ from functools import partial
 from typing import Final, NamedTuple
 
 from oms.gateways.api.past_days import PastDays
+from oms.history.queries.account_times import last_change_ns
+from oms.history.queries.progress import position
 from oms.messages.enums import EventKind
 from oms.messages.event_records import Event
 
@@ -22,16 +24,6 @@ _EVENTS_MAX: Final = 1_024  # A node's answer is rarely older than so many event
 _DROPPED_AT_ONCE: Final = 64
 _RETRY_NS: Final = 200_000_000  # A database that is behind is read at most this often.
 _WITHOUT_EFFECT: Final = frozenset((EventKind.ORDER_REJECTED, EventKind.CANCEL_REJECTED))
-
-_LAST_MOVEMENT: Final = """
-SELECT time_ns FROM move_rows WHERE account_id = ? ORDER BY log_index DESC LIMIT 1
-"""
-_LAST_ORDER_EVENT: Final = """
-SELECT time_ns FROM entries WHERE event_seq = (
-  SELECT max(last_seq - last_place) FROM order_rows WHERE account_id = ? AND order_id > 0
-)
-"""
-
 
 Commands = Sequence[tuple[int, int]]  # See `RecentDirectory.commands`.
 
@@ -106,7 +98,7 @@ class BalanceChanges:
 
 def _read_stored(account_id: int, db: sqlite3.Connection, *, with_orders: bool) -> _Stored | None:
     """`with_orders` reads all orders of the account, which the nodes' events make unnecessary."""
-    progress = db.execute("SELECT event_seq FROM progress").fetchone()
-    queries = (_LAST_MOVEMENT, _LAST_ORDER_EVENT) if with_orders else (_LAST_MOVEMENT,)
-    times = [row[0] for one in queries for row in db.execute(one, (account_id,))]
-    return None if progress is None else _Stored(progress[0], max(times, default=0))
+    stored = position(db)
+    if stored is None:
+        return None
+    return _Stored(stored.event_seq, last_change_ns(db, account_id, with_orders=with_orders))

@@ -26,8 +26,8 @@ from oms.gateways.api.fields import Time, TradingDate
 from oms.gateways.api.problems import wrong_field
 from oms.gateways.api.steps import in_steps
 from oms.gateways.api.text import read_time, write_decimal, write_time
+from oms.history.queries.corporate_actions import Split
 from oms.history.queries.minutes import FOREVER, MINUTE_NS, Bar, TradeRange, join
-from oms.history.queries.stored_trades import Split
 
 _DAY: Final = 1_440  # minutes: one bar for the whole trading day, even if that passes midnight
 _E4: Final = 4  # digits of every amount in the tables

@@ -6,43 +6,17 @@ day from the reporting database, for which only the first request waits.
 
 import sqlite3
 from contextlib import suppress
-from typing import Final, NamedTuple
 
 from oms.gateways.api.names import Names
 from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.reader import EventReader
-from oms.history import payments
-from oms.history.queries.stored_trades import last_event_seq
+from oms.history.queries.progress import last_event_seq
+from oms.history.queries.settlements import ClosedPosition, closed_positions
 from oms.messages.corporate_actions import Payment, payment_at
 from oms.messages.enums import EventKind, LaterKind
 from oms.messages.views import Directory
 from oms.messages.words import MONEY_DIGITS
-
-# Whether the movement `m` follows the start of the day, whose event is the parameter. The database
-# assigns the time between two trading days to the later one, whereas a gateway assigns it to the
-# earlier one.
-IS_OF_TODAY: Final = """
-m.day >= (SELECT min(day) FROM days WHERE last_seq >= ?) AND m.log_index >= (
-  SELECT coalesce(max(log_index), 0) FROM admin WHERE command = 'START_DAY' AND result = 'APPLIED'
-)
-"""
-_STORED: Final = f"""
-SELECT m.account_id, m.time_ns, s.instrument_id, {payments.PAID_POSITION_E4}, m.amount_e4
-FROM move_rows AS m {payments.JOIN_SHARES}
-WHERE m.what = 'DELISTING' AND m.currency_id > 0
-  AND {IS_OF_TODAY}
-"""  # noqa: S608 - The query contains no value.
-
-
-class ClosedPosition(NamedTuple):
-    """The amounts have four decimal places, and are negative for a short position."""
-
-    time_ns: int
-    instrument_id: int
-    qty: int
-    payment: int
-
 
 _ByAccount = dict[int, list[ClosedPosition]]
 
@@ -94,7 +68,4 @@ class Delistings:
     def _read(self, db: sqlite3.Connection) -> _ByAccount | None:
         if last_event_seq(db) < self._start_seq:
             return None
-        found: _ByAccount = {}
-        for account_id, *row in db.execute(_STORED, (self._reader.day_seq,)):
-            found.setdefault(account_id, []).append(ClosedPosition(*row))
-        return found
+        return closed_positions(db, self._reader.day_seq)

@@ -4,7 +4,6 @@ A past day comes from the reporting database. Today's list combines the rows tha
 with those that it has dropped, which the database provides. A list that may lack rows is marked.
 """
 
-import sqlite3
 from collections.abc import AsyncIterator
 from typing import Annotated
 
@@ -18,11 +17,12 @@ from oms.gateways.api.channels import AccountContent
 from oms.gateways.api.cutoffs import Cutoff
 from oms.gateways.api.fields import Name, Time, TradingDate
 from oms.gateways.api.order_states import OrderStates
-from oms.gateways.api.past_days import DayQuery, describe_execution
+from oms.gateways.api.past_days import PageQuery, describe_execution
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.steps import Steps, in_steps
 from oms.gateways.api.venue import Venue
 from oms.history.queries import day_queries
+from oms.history.queries.day_queries import DayQuery
 from oms.history.standings import standing_of
 from oms.messages.order import OrderState
 
@@ -121,8 +121,8 @@ async def _present_page(
     rows = dict(zip(order_ids, await venue.describe_orders(states, kept), strict=True))
     if is_cut and query.date:
         oldest = states.by_id.get(_lowest_key(rows, query))
-        sql = day_queries.dropped_orders(is_newest_first=query.is_newest_first)
-        stored, is_cut = await _dropped_rows(call, sql, query, oldest.first_seq if oldest else 0)
+        oldest_seq = oldest.first_seq if oldest else 0
+        stored, is_cut = await _dropped_rows(call, day_queries.dropped_orders, query, oldest_seq)
         async for standing in in_steps(standing_of(*row) for row in stored):
             rows.setdefault(standing.order.order_id, describe.past_order(standing, venue.names))
     return c.Orders(*_page(rows, query), may_be_incomplete=is_cut)
@@ -145,9 +145,9 @@ async def list_executions(call: Call) -> Answer:
     is_cut = _is_cut(query, cutoff, since_seq)
     if is_cut and query.date:
         query = query._replace(cutoff_seq=cutoff.event_seq)
-        sql = day_queries.executions(is_newest_first=query.is_newest_first)
-        stored, is_cut = await _dropped_rows(call, sql, query, _lowest_key(rows, query))
-        rows = {row["event_seq"]: describe_execution(row) async for row in in_steps(stored)} | rows
+        oldest_seq = _lowest_key(rows, query)
+        stored, is_cut = await _dropped_rows(call, day_queries.executions, query, oldest_seq)
+        rows = {row.event_seq: describe_execution(row) async for row in in_steps(stored)} | rows
     return Answer(c.Executions(*_page(rows, query), may_be_incomplete=is_cut))
 
 
@@ -228,9 +228,9 @@ def _lowest_key[T](kept: dict[int, T], query: DayQuery) -> int:
     return min(kept) if len(kept) > query.limit else 0
 
 
-async def _dropped_rows(
-    call: Call, sql: str, query: DayQuery, oldest_seq: int
-) -> tuple[list[sqlite3.Row], bool]:
+async def _dropped_rows[T](
+    call: Call, read: PageQuery[T], query: DayQuery, oldest_seq: int
+) -> tuple[list[T], bool]:
     """Return the database's rows for a page, and whether the list may still lack rows.
 
     The page starts at `oldest_seq`. A client that polls for new rows never waits for the database.
@@ -242,7 +242,7 @@ async def _dropped_rows(
     assert isinstance(channel.content, AccountContent)
     needed_seq = max(query.cutoff_seq, channel.content.history.last_bust_seq)
     longer = query._replace(limit=query.limit + 1)
-    rows, is_complete = await venue.past_days.todays_rows(sql, longer, needed_seq)
+    rows, is_complete = await venue.past_days.todays_rows(read, longer, needed_seq)
     return rows, not is_complete
 
 

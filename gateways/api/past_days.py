@@ -10,22 +10,21 @@ import sqlite3
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
-from typing import Final, NamedTuple, TypeVar
-
-from msgspec import json
+from typing import Final, TypeVar
 
 from oms.gateways.api import contract as c
 from oms.gateways.api import describe
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.steps import in_steps
 from oms.gateways.api.text import write_decimal, write_time
-from oms.history import damage_mark
 from oms.history.gaps import MissingDays, missing_days
-from oms.history.queries import day_queries, stored_gaps, stored_trades
+from oms.history.queries import connection, day_queries, stored_gaps, stored_orders, stored_trades
+from oms.history.queries.day_queries import DayQuery, ExecutionRow
 from oms.history.queries.minutes import FOREVER, MINUTE_NS, MINUTES_MAX, Bar, TradeRange
+from oms.history.queries.progress import is_day_complete, last_event_seq
 from oms.history.reports import FILLS, default_date
 from oms.history.sqlite_library import unmet_requirement
-from oms.history.standings import COLUMNS, standing_of
+from oms.history.standings import standing_of
 from oms.messages import words
 from oms.messages.order import StoredOrder
 
@@ -33,47 +32,14 @@ NO_TABLES: Final = Path("/nonexistent")
 DAYS_KEPT_MAX: Final = 128  # of all instruments together, whose minutes stay in memory
 _SIDE_CODES: Final = words.SIDES.codes()
 _E4: Final = 4  # digits of every amount in the tables
-_BUSY_S: Final = 1.0
 _CATCH_UP_S: Final = 20.0  # the longest wait for tables that are written on demand
 FRESH_WITHIN_S: Final = 2.0  # the longest wait for a writer that runs continuously
 TODAY_WITHIN_S: Final = 8.0  # A list of today waits this long, which is below common timeouts.
 RECHECK_S: Final = 1.0  # Tables without a writer are read for their last event this often.
 _POLL_S: Final = 0.05
 _T = TypeVar("_T")
-_IS_WHOLE: Final = """
-SELECT trading_date > :date OR (trading_date = 0 AND :date <= (
-  SELECT max(trading_date) FROM balances
-)) FROM progress
-"""
-_BY_NUMBER: Final = f"""
-WITH numbers AS (SELECT value AS order_id FROM json_each(?))
-SELECT {COLUMNS} FROM order_rows AS o JOIN kinds AS k USING (kind) WHERE first_seq IN (
-  SELECT first_seq FROM order_rows JOIN numbers USING (order_id)
-  UNION SELECT first_seq FROM event_rows JOIN numbers USING (order_id)
-    WHERE what IN ('ACCEPTED', 'REPLACED')
-) AND k.status <> 'UNKNOWN'
-"""  # noqa: S608 - no value is in it
-# The `+` makes SQLite use the index of days, not read all days.
-_TRADING_PERIOD: Final = """
-SELECT coalesce(min(time_ns), 0), coalesce(max(time_ns), 0) FROM trades
-WHERE trading_date = :date AND +instrument_id = :instrument_id
-"""
 
-
-class DayQuery(NamedTuple):
-    """A query. Shape: the date as yyyymmdd, ids (instrument 0: all), the cursor, how many rows."""
-
-    date: int
-    account_id: int
-    instrument_id: int
-    cursor: int
-    limit: int
-    is_newest_first: bool = False
-    is_open: bool | None = None  # only open or only closed orders; None: both
-    since_ns: int = 0
-    # Only a query for today's rows has the gateway's cutoff and its last event.
-    cutoff_seq: int = 0
-    gateway_seq: int = 0
+type PageQuery[Row] = Callable[[sqlite3.Connection, DayQuery], list[Row]]
 
 
 class PastDays:
@@ -94,12 +60,11 @@ class PastDays:
 
     async def executions(self, wanted: DayQuery) -> c.Executions:
         """One page of a day's executions, marked if it may lack a bust. Raises: Refusal."""
-        query = day_queries.executions(is_newest_first=wanted.is_newest_first)
         event_seq = self._event_seq()
         is_behind = await self._may_lack_busts(wanted.date, event_seq)
-        rows, is_last = await self.page(query, wanted)
+        rows, is_last = await self._page(day_queries.executions, wanted)
         if is_behind and await self.reaches(event_seq):
-            rows, is_last = await self.page(query, wanted)
+            rows, is_last = await self._page(day_queries.executions, wanted)
             is_behind = False
         found = [describe_execution(row) async for row in in_steps(rows)]
         cursor = None if is_last else found[-1].seq
@@ -109,29 +74,27 @@ class PastDays:
         """A day's trades can be busted until the next day starts."""
 
         def read(db: sqlite3.Connection) -> bool:
-            is_behind = stored_trades.last_event_seq(db) < event_seq
+            is_behind = last_event_seq(db) < event_seq
             return is_behind and default_date(db, FILLS) <= date
 
         return bool(await self.try_to_read(read))
 
     async def orders(self, wanted: DayQuery) -> tuple[list[StoredOrder], bool]:
         """One page of the orders of that day, and whether it is the last. Raises: Refusal."""
-        query = day_queries.nearby_orders(is_newest_first=wanted.is_newest_first)
-        rows, is_last = await self.page(query, wanted)
+        rows, is_last = await self._page(day_queries.nearby_orders, wanted)
         if is_last:  # Further orders can have more distant IDs.
-            query = day_queries.past_orders(is_newest_first=wanted.is_newest_first)
-            rows, is_last = await self.page(query, wanted)
+            rows, is_last = await self._page(day_queries.past_orders, wanted)
         return [standing_of(*row) async for row in in_steps(rows)], is_last
 
     async def todays_rows(
-        self, query: str, wanted: DayQuery, needed_seq: int
-    ) -> tuple[list[sqlite3.Row], bool]:
+        self, query: PageQuery[_T], wanted: DayQuery, needed_seq: int
+    ) -> tuple[list[_T], bool]:
         """Return the rows that exist, and whether the day is complete up to `needed_seq`."""
 
-        def read(db: sqlite3.Connection) -> tuple[list[sqlite3.Row], bool]:
+        def read(db: sqlite3.Connection) -> tuple[list[_T], bool]:
             has_gap = missing_days(db, wanted.date, wanted.date)
-            is_complete = stored_trades.last_event_seq(db) >= needed_seq and not has_gap
-            return db.execute(query, wanted._asdict()).fetchall(), is_complete
+            is_complete = last_event_seq(db) >= needed_seq and not has_gap
+            return query(db, wanted), is_complete
 
         if self.is_offered and not unmet_requirement() and not await self.has_event(needed_seq):
             is_started = await asyncio.to_thread(self.start_writer)
@@ -154,8 +117,12 @@ class PastDays:
 
     async def trading_period(self, date: int, instrument_id: int) -> TradeRange:
         """The times of an instrument's first and last trade on a day. Raises: Refusal."""
-        (row,), _ = await self.page(_TRADING_PERIOD, DayQuery(date, 0, instrument_id, 0, 1))
-        return TradeRange(*row)
+
+        def read(db: sqlite3.Connection, _wanted: DayQuery) -> list[TradeRange]:
+            return [stored_trades.trading_period(db, date=date, instrument_id=instrument_id)]
+
+        (period,), _ = await self._page(read, DayQuery(date, 0, instrument_id, 0, 1))
+        return period
 
     async def recall(self, order_ids: list[int]) -> list[StoredOrder]:
         """Orders by their numbers, as the tables have them by now; none if there are no tables."""
@@ -166,8 +133,7 @@ class PastDays:
         """The last event in the tables, and the orders as of that event."""
 
         def read(db: sqlite3.Connection) -> tuple[int, list[StoredOrder]]:
-            rows = db.execute(_BY_NUMBER, (json.encode(order_ids).decode(),)).fetchall()
-            return stored_trades.last_event_seq(db), [standing_of(*row) for row in rows]
+            return last_event_seq(db), stored_orders.by_ids(db, order_ids)
 
         found = await self.try_to_read(read) if order_ids and self.exists else None
         return found or (0, [])
@@ -176,8 +142,7 @@ class PastDays:
         """Call `read` in a thread. Returns None if the database is only being created."""
 
         def connect_and_read() -> _T | None:
-            with closing(self.connect()) as db:
-                db.execute("BEGIN")
+            with closing(self.connect(is_snapshot=True)) as db:
                 return read(db)
 
         try:
@@ -185,18 +150,11 @@ class PastDays:
         except sqlite3.Error:
             return None
 
-    def connect(self) -> sqlite3.Connection:
+    def connect(self, *, is_snapshot: bool = False) -> sqlite3.Connection:
         """Open the tables for reading. This blocks, so it is called in a thread."""
-        if why := unmet_requirement():
-            raise sqlite3.NotSupportedError(why)
-        if damage_mark.exists(self._tables):
-            raise sqlite3.DatabaseError(f"{damage_mark.WHY}; the operator must rebuild it")
-        address = f"{self._tables.absolute().as_uri()}?mode=ro"
-        db = sqlite3.connect(address, timeout=_BUSY_S, uri=True)
-        db.row_factory = sqlite3.Row
-        return db
+        return connection.connect(self._tables, is_snapshot=is_snapshot)
 
-    async def page(self, query: str, wanted: DayQuery) -> tuple[list[sqlite3.Row], bool]:
+    async def _page(self, query: PageQuery[_T], wanted: DayQuery) -> tuple[list[_T], bool]:
         """At most `limit` rows, and whether they are the last. Raises: Refusal."""
         self._require_sqlite()
         if await asyncio.to_thread(self.start_writer):
@@ -257,7 +215,7 @@ class PastDays:
 
         def is_stored() -> bool:
             with self._reading() as db:
-                return end <= read(db) or event_seq <= stored_trades.last_event_seq(db)
+                return end <= read(db) or event_seq <= last_event_seq(db)
 
         event_seq = self._event_seq()
         if self.is_turned_off() and self.exists:
@@ -338,10 +296,9 @@ class PastDays:
         """The last event in the tables, or 0 while they are being created."""
         try:
             with closing(self.connect()) as db:
-                found = db.execute("SELECT event_seq FROM progress").fetchone()
+                return last_event_seq(db)
         except sqlite3.Error:
             return 0
-        return 0 if found is None else int(found[0])
 
     def _read_minutes(self, instrument_id: int, period: TradeRange) -> list[Bar]:
         """Read the latest MINUTES_MAX bars of a period."""
@@ -355,21 +312,19 @@ class PastDays:
             )
         return bars[-MINUTES_MAX:]
 
-    def _read(self, query: str, wanted: DayQuery) -> list[sqlite3.Row]:
+    def _read(self, query: PageQuery[_T], wanted: DayQuery) -> list[_T]:
         """Read one row more than the limit, if there is one."""
         if not self._tables.exists():
             text = "past days require the reporting database, which this gateway does not have"
             raise Refusal("NOT_OFFERED", text)
-        values: dict[str, int | None] = wanted._replace(limit=wanted.limit + 1)._asdict()
         with self._reading() as db:
-            found = db.execute(_IS_WHOLE, values).fetchone()
-            if found is None or not found[0]:
+            if not is_day_complete(db, wanted.date):
                 text = f"day {wanted.date} has not ended, or its reporting data is incomplete"
                 raise Refusal("NOT_YET", self._with_cause(text))
             if wanted.account_id and (gaps := missing_days(db, wanted.date, wanted.date)):
                 text = f"{gaps[0].sentence()}; /v1/reports has the rows that exist"
                 raise Refusal("NOT_OFFERED", text)
-            return db.execute(query, values).fetchall()
+            return query(db, wanted._replace(limit=wanted.limit + 1))
 
     @contextmanager
     def _reading(self) -> Iterator[sqlite3.Connection]:
@@ -381,13 +336,13 @@ class PastDays:
             raise Refusal("UNAVAILABLE", f"cannot read the reporting database: {error}") from error
 
 
-def describe_execution(row: sqlite3.Row) -> c.Execution:
+def describe_execution(row: ExecutionRow) -> c.Execution:
     return c.Execution(
-        exec_id=describe.exec_id(row["match_id"], _SIDE_CODES[row["side"]]),
-        match_id=str(row["match_id"]), order_id=str(row["order_id"]),
-        client_order_id=row["client_order_id"] or None, account=row["account"],
-        symbol=row["symbol"], side=row["side"], last_qty=write_decimal(row["quantity_e4"], _E4),
-        last_price=write_decimal(row["price_e4"], _E4), fee=write_decimal(row["fee_e4"], _E4),
-        liquidity=row["liquidity"], time=write_time(row["time_ns"]), seq=str(row["event_seq"]),
-        is_busted=row["busted_seq"] is not None,
+        exec_id=describe.exec_id(row.match_id, _SIDE_CODES[row.side]),
+        match_id=str(row.match_id), order_id=str(row.order_id),
+        client_order_id=row.client_order_id or None, account=row.account,
+        symbol=row.symbol, side=row.side, last_qty=write_decimal(row.quantity_e4, _E4),
+        last_price=write_decimal(row.price_e4, _E4), fee=write_decimal(row.fee_e4, _E4),
+        liquidity=row.liquidity, time=write_time(row.time_ns), seq=str(row.event_seq),
+        is_busted=row.busted_seq is not None,
     )  # fmt: skip

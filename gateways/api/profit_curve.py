@@ -19,8 +19,8 @@ from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.steps import in_steps
 from oms.gateways.api.turnovers import todays_settlements
 from oms.gateways.api.venue import Venue
+from oms.history.queries.corporate_actions import Split
 from oms.history.queries.minutes import MINUTE_NS, TradeRange
-from oms.history.queries.stored_trades import Split
 from oms.messages.corporate_actions import payment_for
 from oms.messages.enums import Side
 from oms.messages.words import MONEY_DIGITS

@@ -6,7 +6,6 @@ is behind, and later ones read again whatever was missing. Orders and cancels ne
 """
 
 import asyncio
-import sqlite3
 from functools import partial
 from typing import Final
 from weakref import WeakKeyDictionary
@@ -15,10 +14,12 @@ from oms.gateways.api.delistings import Delistings
 from oms.gateways.api.order_states import OrderStates
 from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.reader import EventReader
-from oms.gateways.api.scale_history import ScaleHistory, read_scales
+from oms.gateways.api.scale_history import ScaleHistory
 from oms.gateways.api.set_prices import SetPrices
 from oms.gateways.api.split_fractions import SplitFractions
-from oms.history.queries.stored_trades import Dividend
+from oms.history.queries import stored_orders
+from oms.history.queries.corporate_actions import Dividend
+from oms.history.queries.scales import read_scales
 from oms.messages.corporate_actions import action_at
 from oms.messages.enums import CommandKind, EventKind, LaterKind
 from oms.messages.event_records import unpack_event
@@ -30,10 +31,6 @@ _SETS_LAST_PRICE: Final = frozenset((
     CommandKind.SET_SCALES, LaterKind.SET_LAST_PRICE, LaterKind.SPLIT_SHARES,
     LaterKind.PAY_DIVIDEND,
 ))  # fmt: skip
-_FORMER_ID: Final = """
-SELECT client_order_id FROM former_id_rows WHERE first_seq = ? AND event_seq > ?
-ORDER BY event_seq LIMIT 1
-"""
 
 
 class Recovery:
@@ -168,15 +165,8 @@ class Recovery:
             for row in rows
             if (missed := states.incomplete.get(row.order.order_id)) and missed.unnamed_fill_seqs
         ]
-        return await self._database.try_to_read(partial(_former_ids, fills)) if fills else {}
-
-
-def _former_ids(fills: list[tuple[int, int]], db: sqlite3.Connection) -> dict[int, str]:
-    return {
-        first_seq: client_order_id
-        for first_seq, fill_seq in fills
-        for (client_order_id,) in db.execute(_FORMER_ID, (first_seq, fill_seq))
-    }
+        read = partial(stored_orders.former_ids, fills=fills)
+        return await self._database.try_to_read(read) if fills else {}
 
 
 def _has_had_actions(view: InstrumentView) -> bool:

@@ -4,35 +4,13 @@
 trade. An event shows only that a price was set, so the price comes from the reporting database.
 """
 
-import sqlite3
 from functools import partial
-from typing import Final, NamedTuple
 
 from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.reader import EventReader
-from oms.history.queries import stored_trades
-from oms.history.queries.minutes import FOREVER
+from oms.history.queries.last_prices import SetPrice, set_before_day
 from oms.messages.event_records import Event
-
-_LAST_DAY_START: Final = """
-SELECT coalesce(max(log_index * 65536 + place), 0)
-FROM admin WHERE command = 'START_DAY' AND result = 'APPLIED'
-"""
-# SQLite takes the other columns from the row that has the maximum.
-_LATEST: Final = """
-SELECT json_extract(fields, '$.instrument_id') AS instrument_id, time_ns,
-  json_extract(fields, '$.last_price'), max(log_index * 65536 + place)
-FROM admin WHERE command = 'SET_LAST_PRICE' AND result = 'APPLIED' AND log_index * 65536 + place < ?
-GROUP BY instrument_id
-"""
-
-
-class SetPrice(NamedTuple):
-    """A price in the instrument's units at that time. The price 0 removes the last price."""
-
-    time_ns: int
-    price: int
 
 
 class SetPrices:
@@ -72,18 +50,10 @@ class SetPrices:
                 raise Refusal("NOT_OFFERED", f"{text}, {database.why_missing}")
             await database.catch_up(required_seq, is_fresh=False)
         if database.exists and self._stored_seq < max(required_seq, min(self._start_seq, day_seq)):
-            found = await database.try_to_read(partial(_read, day_seq))
+            found = await database.try_to_read(partial(set_before_day, day_seq=day_seq))
             if found is not None and day_seq == self._day_seq:
                 self._stored_seq, self._stored = found
         if required_seq > self._stored_seq:
             raise Refusal("NOT_YET", "the reporting database is behind", retry_after_s=1)
         price = self._stored.get(instrument_id)
         return price if price is not None and price.time_ns > after_ns else None
-
-
-def _read(day_seq: int, db: sqlite3.Connection) -> tuple[int, dict[int, SetPrice]]:
-    stored_seq = stored_trades.last_event_seq(db)
-    (end,) = db.execute(_LAST_DAY_START).fetchone() if stored_seq >= day_seq else (FOREVER,)
-    rows = db.execute(_LATEST, (end,))
-    prices = {instrument_id: SetPrice(time_ns, price) for instrument_id, time_ns, price, _ in rows}
-    return stored_seq, prices

@@ -4,62 +4,22 @@ No event reports these payments, so they are read from the reporting database. I
 only after a split, or while it is behind.
 """
 
-import math
 import sqlite3
-from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from contextlib import suppress
-from fractions import Fraction
 from functools import partial
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
-from oms.gateways.api.delistings import IS_OF_TODAY
 from oms.gateways.api.past_days import PastDays
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.reader import EventReader
-from oms.history.queries.stored_trades import last_event_seq
-
-_PAYMENTS: Final = f"""
-SELECT account_id, log_index, time_ns, currency_id, amount_e4 FROM move_rows AS m
-WHERE log_index IN (SELECT log_index FROM admin WHERE command = 'SPLIT_SHARES')
-  AND what = 'SPLIT' AND currency_id > 0 AND {IS_OF_TODAY}
-"""  # noqa: S608 - The query contains no value.
-_RATIOS: Final = """
-SELECT i.instrument_id, json_extract(fields, '$.new_shares'), json_extract(fields, '$.old_shares')
-FROM admin JOIN instruments AS i ON i.instrument_id = json_extract(fields, '$.instrument_id')
-  LEFT JOIN currencies AS c ON c.code = i.currency
-WHERE log_index = ? AND coalesce(c.currency_id, 1) = ?
-  AND command = 'SPLIT_SHARES' AND result = 'APPLIED'
-  AND json_extract(fields, '$.is_repeated') IS NULL
-"""
-_CHANGED_POSITION: Final = """
-SELECT balance_e4 - amount_e4, balance_e4 FROM move_rows
-WHERE account_id = ? AND instrument_id = ? AND log_index = ? AND what = 'SPLIT'
-"""
-# A split of 3 for 2 leaves a position of one share unchanged, and writes no movement for it.
-_UNCHANGED_POSITION: Final = """
-SELECT balance_e4, balance_e4 FROM movements
-WHERE account_id = ? AND instrument_id = ? AND log_index < ?
-ORDER BY log_index DESC, line DESC LIMIT 1
-"""
-
-
-class SettledFraction(NamedTuple):
-    """The amounts have four decimal places, and are negative for a short position."""
-
-    time_ns: int
-    instrument_id: int
-    qty: Fraction  # It is in the split's new shares.
-    payment: int
-
-
-class _Payment(NamedTuple):
-    """The sum that an account received in one currency for all splits of a log entry."""
-
-    log_index: int
-    time_ns: int
-    currency_id: int
-    amount: int
+from oms.history.queries.progress import last_event_seq
+from oms.history.queries.settlements import (
+    SettledFraction,
+    SplitPayment,
+    fractions_of,
+    split_payments,
+)
 
 
 class _Known(NamedTuple):
@@ -67,7 +27,7 @@ class _Known(NamedTuple):
 
     day_seq: int
     until_seq: int
-    payments: Mapping[int, list[_Payment]]
+    payments: Mapping[int, list[SplitPayment]]
     fractions: dict[int, list[SettledFraction]]
 
 
@@ -99,7 +59,7 @@ class SplitFractions:
         if account_id not in known.fractions:
             payments = known.payments[account_id]
             found = await self._database.try_to_read(
-                lambda db: [one for paid in payments for one in _fractions(db, account_id, paid)]
+                lambda db: [one for paid in payments for one in fractions_of(db, account_id, paid)]
             )
             if found is not None:
                 known.fractions[account_id] = found
@@ -114,27 +74,7 @@ class SplitFractions:
 
 
 def _payments(day_seq: int, db: sqlite3.Connection) -> _Known:
-    found, until_seq = defaultdict(list), last_event_seq(db)
-    if until_seq >= day_seq:  # Otherwise the database's last day is an earlier one.
-        for account_id, *row in db.execute(_PAYMENTS, (day_seq,)):
-            found[account_id].append(_Payment(*row))
-    return _Known(day_seq, until_seq, found, {})
-
-
-def _fractions(
-    db: sqlite3.Connection, account_id: int, paid: _Payment
-) -> Iterator[SettledFraction]:
-    """If an entry has split several instruments, the first fraction gets the whole payment."""
-    ratios, amount = defaultdict(list), paid.amount
-    for instrument_id, new, old in db.execute(_RATIOS, (paid.log_index, paid.currency_id)):
-        ratios[instrument_id].append(Fraction(new, old))
-    for instrument_id, its_ratios in ratios.items():
-        position = account_id, instrument_id, paid.log_index
-        before, after = (
-            db.execute(_CHANGED_POSITION, position).fetchone()
-            or db.execute(_UNCHANGED_POSITION, position).fetchone()
-            or (0, 0)
-        )
-        if qty := before * math.prod(its_ratios, start=Fraction(1)) - after:
-            yield SettledFraction(paid.time_ns, instrument_id, qty, amount)
-            amount = 0
+    until_seq = last_event_seq(db)
+    # The last day of a database that has not reached `day_seq` is an earlier one.
+    payments = split_payments(db, day_seq) if until_seq >= day_seq else {}
+    return _Known(day_seq, until_seq, payments, {})

@@ -16,7 +16,7 @@ from typing import Final, NamedTuple
 
 from oms.bounds import EVENT_BYTES
 from oms.gateways.api.channels import Channel
-from oms.gateways.api.scale_history import Period, scale_at
+from oms.gateways.api.scale_history import scale_at
 from oms.gateways.api.steps import offsets_in_steps
 from oms.history.queries.minutes import (
     FOREVER,
@@ -28,6 +28,7 @@ from oms.history.queries.minutes import (
     bar_of,
     join,
 )
+from oms.history.queries.scales import Period
 from oms.messages.enums import EventKind, Side
 from oms.messages.event_records import pick, unpack_auction
 from oms.messages.words import MONEY_DIGITS

@@ -1,8 +1,8 @@
 """An instrument's public trades and bars of any period, across trading days.
 
 Called by `bars.py` and the dialects. The newest part comes from the nodes (`tape.py`), and the part
-before it from the reporting database (`stored_trades.py`). Amounts are in units of 0.0001. If the
-start of a period is not available, the request is rejected; it never silently starts later.
+before it from the reporting database. Amounts are in units of 0.0001. If the start of a period is
+not available, the request is rejected; it never silently starts later.
 """
 
 import asyncio
@@ -22,9 +22,10 @@ from oms.gateways.api.recovery import Recovery
 from oms.gateways.api.steps import in_steps
 from oms.gateways.api.tape import EventsGoneError, Start, Tape
 from oms.gateways.api.text import write_time
-from oms.history.queries import stored_trades
+from oms.history.queries import corporate_actions, stored_trades
+from oms.history.queries.corporate_actions import Dividend, Split
 from oms.history.queries.minutes import DAY_NS, FOREVER, MINUTE_NS, Bar, Trade, TradeRange
-from oms.history.queries.stored_trades import Dividend, Split
+from oms.history.queries.progress import last_event_seq
 from oms.messages.views import InstrumentView
 
 DIGITS: Final = 4  # of every amount
@@ -329,7 +330,7 @@ class TradeHistory:
         split_seq = self._recovery.split_seqs.get(view.instrument_id, 0)
 
         def read(db: sqlite3.Connection) -> tuple[int, list[Split]]:
-            return stored_trades.last_event_seq(db), stored_trades.splits(db, view.instrument_id)
+            return last_event_seq(db), corporate_actions.splits(db, view.instrument_id)
 
         # Splits can cancel each other, so the right product does not prove that none is missing.
         stored_seq, found = self._splits.get(symbol, (0, []))
@@ -380,7 +381,7 @@ class TradeHistory:
         stored_seq, found = self._dividends.get(symbol, (0, []))
 
         def read(db: sqlite3.Connection) -> tuple[int, list[Dividend]]:
-            return stored_trades.last_event_seq(db), stored_trades.dividends(db, instrument_id)
+            return last_event_seq(db), corporate_actions.dividends(db, instrument_id)
 
         lacks_some = instrument_id in self._recovery.paid_before_start and stored_seq < start_seq
         if lacks_some and (
@@ -441,9 +442,8 @@ class TradeHistory:
         """Call `read` in a thread, once the reporting database has the event `min_seq`."""
 
         def connect_and_read() -> _T:
-            with closing(self._past_days.connect()) as db:
-                db.execute("BEGIN")
-                if stored_trades.last_event_seq(db) < min_seq:  # It is being rebuilt.
+            with closing(self._past_days.connect(is_snapshot=True)) as db:
+                if last_event_seq(db) < min_seq:  # It is being rebuilt.
                     raise Refusal("NOT_YET", _BEHIND)
                 return read(db)
 

@@ -5,29 +5,18 @@ dividend are therefore converted like the previous closing price. A delisting co
 and so does the cash for a fraction that a split leaves.
 """
 
-import sqlite3
 from functools import partial
-from typing import Final
 
 from oms.gateways.api.account_history import AccountHistory, Turnover
 from oms.gateways.api.adjusted_bars import Adjustment, known_adjustments
-from oms.gateways.api.delistings import ClosedPosition
-from oms.gateways.api.split_fractions import SettledFraction
 from oms.gateways.api.venue import Venue
-from oms.history.queries.stored_trades import Split
+from oms.history.queries import account_fills
+from oms.history.queries.corporate_actions import Split
+from oms.history.queries.settlements import ClosedPosition, SettledFraction
 from oms.messages.corporate_actions import payment_for
 from oms.messages.words import MONEY_DIGITS
 
 _Settlement = SettledFraction | ClosedPosition
-
-_QUANTITIES_UNTIL: Final = """
-SELECT coalesce(sum(iif(k.side = 'BUY', f.quantity_e4, 0)), 0),
-  coalesce(sum(iif(k.side = 'BUY', 0, f.quantity_e4)), 0)
-FROM fill_rows AS f JOIN kinds AS k USING (kind)
-  JOIN entries AS e ON e.event_seq = f.event_seq - f.place
-WHERE f.account_id = ? AND f.instrument_id = ? AND f.busted_seq IS NULL
-  AND f.day = (SELECT min(day) FROM days WHERE last_seq >= ?) AND e.time_ns BETWEEN ? AND ?
-"""
 
 
 async def adjusted_turnovers(
@@ -48,8 +37,16 @@ async def adjusted_turnovers(
         for action in actions:
             before = history.turnover_until(instrument_id, action.time_ns)
             if before is None and venue.past_days.exists:
-                values = account_id, instrument_id, venue.reader.day_seq, since_ns, action.time_ns
-                before = await venue.past_days.try_to_read(partial(_stored_quantities, values))
+                read = partial(
+                    account_fills.todays_quantities,
+                    account_id=account_id,
+                    instrument_id=instrument_id,
+                    day_seq=venue.reader.day_seq,
+                    since_ns=since_ns,
+                    until_ns=action.time_ns,
+                )
+                bought_qty, sold_qty = await venue.past_days.try_to_read(read) or (0, 0)
+                before = Turnover(bought_qty=bought_qty, sold_qty=sold_qty)
             trades = [_as_trade(one) for one in settled if one.time_ns < action.time_ns]
             change = _add(change, _effect(action, _add(before or Turnover(), change, *trades)))
         unadjusted = found.get(instrument_id, Turnover())
@@ -89,8 +86,3 @@ def _effect(action: Adjustment, before: Turnover) -> Turnover:
 
 def _add(*turnovers: Turnover) -> Turnover:
     return Turnover._make(map(sum, zip(*turnovers, strict=True)))
-
-
-def _stored_quantities(values: tuple[int, ...], db: sqlite3.Connection) -> Turnover:
-    bought_qty, sold_qty = db.execute(_QUANTITIES_UNTIL, values).fetchone()
-    return Turnover(bought_qty=bought_qty, sold_qty=sold_qty)

@@ -12,6 +12,7 @@ from itertools import takewhile
 from oms.gateways.api import contract as c
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.table import DialectRequest
+from oms.history.queries.account_fills import position_after
 from oms.messages.enums import Side
 from oms.messages.words import MONEY_DIGITS
 
@@ -55,7 +56,7 @@ async def _before_action(request: DialectRequest, symbol: str, seq: int) -> Deci
         return None
 
     def read(db: sqlite3.Connection) -> Decimal | None:
-        row = db.execute("SELECT shares_e4 FROM fill_rows WHERE event_seq = ?", (seq,)).fetchone()
-        return None if row is None else Decimal(row[0]).scaleb(-MONEY_DIGITS)
+        position_e4 = position_after(db, seq)
+        return None if position_e4 is None else Decimal(position_e4).scaleb(-MONEY_DIGITS)
 
     return await venue.past_days.try_to_read(read) if venue.past_days.exists else None

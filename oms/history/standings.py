@@ -25,6 +25,8 @@ o.open_e4, o.value_e4, o.fee_e4, {TIMES}
 """
 _FACTORS: Final = (10_000, 1_000, 100, 10, 1)  # of an amount with so many digits, in 0.0001
 
+type OrderRow = tuple[bytes, str, *tuple[int, ...]]  # A row of COLUMNS.
+
 
 def factors_of(scales: tuple[int, int]) -> tuple[int, int]:
     """The factors that convert a price and a quantity to units of 0.0001."""

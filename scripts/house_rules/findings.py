@@ -21,6 +21,8 @@ MESSAGES = {
     "pysyncobj": "the library is walled in (oms/replication/README.md): use oms.replication.port",
     "pickle": "nothing is pickled here (CONTRIBUTING.md, Python): msgspec for messages, struct for"
     " records",
+    "sql": "only {name} contains the reporting database's SQL (scripts/tidy.toml): call a typed"
+    " function of its package `queries`",
     "old-cython": "DEF and IF are deprecated (CONTRIBUTING.md, Cython): a constant is `cdef enum`"
     " or `const`",
     "contract": "a cdef function writes its whole contract (CONTRIBUTING.md, Cython): end it with"

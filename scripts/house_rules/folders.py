@@ -37,6 +37,7 @@ class Table:
     layers: dict[str, int] = field(default_factory=dict)  # The lowest layer has the number 0.
     upward_imports: dict[str, str] = field(default_factory=dict)
     separations: dict[str, list[str]] = field(default_factory=dict)
+    sql_package: str = ""
 
     def folder_of(self, module: str) -> Folder | None:
         """The folder with the longest matching name."""
@@ -68,6 +69,7 @@ def load_table(path: Path) -> Table:
         layers={name: number for number, row in enumerate(rules["layers"]) for name in row},
         upward_imports=rules["upward"],
         separations=rules["separations"],
+        sql_package=document["sql"]["package"],
     )
 
 

@@ -19,6 +19,8 @@ from oms.gateways.dialects.alpaca.activity_rows import FILL_TYPES, MOVEMENT_TYPE
 from oms.gateways.dialects.alpaca.market_times import read_date, read_time_ns
 from oms.gateways.dialects.alpaca.words import is_between
 from oms.gateways.dialects.table import DialectRequest, Operation, number
+from oms.history.queries.account_activity import StoredRange
+from oms.history.queries.progress import last_time_ns
 from oms.messages.words import NS_PER_MS
 
 _PAGE_SIZE_MAX: Final = 100
@@ -148,14 +150,10 @@ async def _require_named_types(request: DialectRequest, query: _Query, last_ns: 
     is_named = "activity_type" in request.parameters or "activity_types" in request.parameters
     if not (is_named and stored_types):
         return
-    if not await past_days.can_provide_until(last_ns, _stored_until_ns):
+    if not await past_days.can_provide_until(last_ns, last_time_ns):
         text = f"the activity type {min(stored_types)} requires the reporting database"
         hint = "; turn it on, or request an earlier period" if past_days.exists else ""
         raise Refusal("NOT_OFFERED", f"{text}, {past_days.why_missing}{hint}")
-
-
-def _stored_until_ns(db: sqlite3.Connection) -> int:
-    return int(db.execute("SELECT coalesce(max(time_ns), 0) FROM progress").fetchone()[0])
 
 
 async def _list_activities(request: DialectRequest) -> object:
@@ -183,12 +181,12 @@ async def _list_activities(request: DialectRequest) -> object:
     if needs_stored and venue.past_days.is_offered:
         before_seq = venue.seq + 1 if oldest is None else oldest.event_seq
         direction = 1 if query.is_ascending else -1
-        wanted = activity_rows.StoredRange(account_id, first_ns, last_ns, direction, before_seq)
+        wanted = StoredRange(account_id, first_ns, last_ns, direction, before_seq)
         has_movements = bool(query.types & MOVEMENT_TYPES)
         needed_seq = venue.seq if has_movements else cutoff.event_seq
         await venue.past_days.catch_up(0, is_fresh=True)
         if has_movements or first_ns <= cutoff.time_ns:
-            stored_ns = await venue.past_days.try_to_read(_stored_until_ns) or 0
+            stored_ns = await venue.past_days.try_to_read(last_time_ns) or 0
             is_behind = stored_ns < last_ns and not await venue.past_days.has_event(needed_seq)
         credit = stock_drill.credit(venue, account_id)
         found += await asyncio.to_thread(_read_stored, venue.past_days, wanted, query, credit)
@@ -198,7 +196,7 @@ async def _list_activities(request: DialectRequest) -> object:
     if not query.types & MOVEMENT_TYPES:
         missing = "older fills"
         last_ns = last_ns if oldest is None else min(last_ns, oldest.timestamp_ns)
-    if needs_stored and not await venue.past_days.can_provide_until(last_ns, _stored_until_ns):
+    if needs_stored and not await venue.past_days.can_provide_until(last_ns, last_time_ns):
         return incomplete.marked(request, rows, missing)
     period_ns = query.covered_ns(found, first_ns, last_ns)
     if needs_stored and (gap := await venue.past_days.first_gap(*period_ns)):
@@ -207,7 +205,7 @@ async def _list_activities(request: DialectRequest) -> object:
 
 
 def _read_stored(
-    tables: PastDays, wanted: activity_rows.StoredRange, query: _Query, credit: Decimal
+    tables: PastDays, wanted: StoredRange, query: _Query, credit: Decimal
 ) -> list[Activity]:
     """Read the reporting database. This blocks, so it is called in a thread. Raises: Refusal."""
     found: list[Activity] = []

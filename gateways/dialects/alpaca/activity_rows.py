@@ -27,7 +27,8 @@ from oms.gateways.dialects.alpaca.words import (
     order_uuid,
     uuid_of,
 )
-from oms.history import payments
+from oms.history.queries import account_activity
+from oms.history.queries.account_activity import MovementRow, StoredRange
 from oms.messages import words
 from oms.messages.event_records import Event
 from oms.messages.order import OrderState, read_standing
@@ -47,36 +48,6 @@ _MOVEMENT_TYPES: Final = {
 FILL_TYPES: Final = frozenset(("FILL", "FEE"))
 MOVEMENT_TYPES: Final = frozenset(name for pair in _MOVEMENT_TYPES.values() for name in pair)
 
-_FILLS: Final = """
-SELECT f.*, e.time_ns, i.symbol, o.order_id, k.side, k.standing, (
-  SELECT count(*) FROM event_rows AS r
-  WHERE r.first_seq = f.first_seq AND r.event_seq > f.event_seq AND r.what = 'REPLACED'
-) AS later_replaces
-FROM (
-  SELECT event_seq, place, first_seq, instrument_id, match_id, price_e4, quantity_e4, open_e4,
-    fee_e4, sum(quantity_e4) OVER (PARTITION BY first_seq ORDER BY event_seq) AS cum_e4
-  FROM fill_rows WHERE account_id = :account_id AND busted_seq IS NULL AND event_seq < :before_seq
-) AS f JOIN entries AS e ON e.event_seq = f.event_seq - f.place
-  JOIN instruments AS i ON i.instrument_id = f.instrument_id
-  JOIN order_rows AS o ON o.first_seq = f.first_seq JOIN kinds AS k ON k.kind = o.kind
-WHERE e.time_ns BETWEEN :first_ns AND :last_ns
-ORDER BY :direction * f.event_seq
-"""
-# The two movements of a dividend or delisting are one row.
-_MOVEMENTS: Final = f"""
-SELECT m.log_index, m.line, m.time_ns, m.amount_e4, m.what, m.currency_id, i.symbol,
-  {payments.PAID_POSITION_E4} AS position_e4, {payments.PER_SHARE_E6} AS per_share
-FROM move_rows AS m {payments.JOIN_SHARES}
-  LEFT JOIN instruments AS i ON i.instrument_id = coalesce(s.instrument_id, m.instrument_id)
-WHERE m.account_id = :account_id AND m.time_ns BETWEEN :first_ns AND :last_ns
-  AND iif(
-    {payments.IS_PAYMENT}, m.currency_id = 1 OR (m.currency_id > 1 AND m.what = 'DELISTING'),
-    m.currency_id <= 1
-  )
-ORDER BY :direction * m.log_index
-"""  # noqa: S608 - The query contains no value.
-_FIRST_CASH: Final = "SELECT min(log_index) FROM move_rows WHERE account_id = ? AND currency_id = 1"
-
 
 class Activity(NamedTuple):
     """An activity. Activities are listed in the order of their IDs, which start with their time."""
@@ -84,16 +55,6 @@ class Activity(NamedTuple):
     id: str
     time: str
     row: JsonObject
-
-
-class StoredRange(NamedTuple):
-    """Which rows to read from the reporting database."""
-
-    account_id: int
-    first_ns: int
-    last_ns: int
-    direction: int  # It is 1 for the oldest first, and -1 for the newest first.
-    before_seq: int  # The gateway itself has the fills from this event on.
 
 
 class _Fill(NamedTuple):
@@ -162,19 +123,19 @@ def _newest_fills(
 
 def stored_fills(db: sqlite3.Connection, wanted: StoredRange, zone: tzinfo) -> Iterator[Activity]:
     """The activities of the fills in the reporting database. This blocks."""
-    for row in db.execute(_FILLS, wanted._asdict()):
-        last_revision = read_note(read_standing(row["standing"]).order.note).revision
+    for row in account_activity.fills(db, wanted):
+        last_revision = read_note(read_standing(row.standing).order.note).revision
         described = _Fill(
-            time_ns=row["time_ns"],
-            exec_id=describe.exec_id(row["match_id"], _SIDE_CODES[row["side"]]),
-            order_id=order_uuid(row["order_id"], max(last_revision - row["later_replaces"], 0)),
-            symbol=row["symbol"],
-            side=row["side"],
-            price=write_decimal(row["price_e4"], _E4),
-            qty=write_decimal(row["quantity_e4"], _E4),
-            cum_qty=write_decimal(row["cum_e4"], _E4),
-            leaves_qty=write_decimal(row["open_e4"], _E4),
-            fee=write_decimal(row["fee_e4"], _E4),
+            time_ns=row.time_ns,
+            exec_id=describe.exec_id(row.match_id, _SIDE_CODES[row.side]),
+            order_id=order_uuid(str(row.order_id), max(last_revision - row.later_replaces, 0)),
+            symbol=row.symbol,
+            side=row.side,
+            price=write_decimal(row.price_e4, _E4),
+            qty=write_decimal(row.quantity_e4, _E4),
+            cum_qty=write_decimal(row.cum_e4, _E4),
+            leaves_qty=write_decimal(row.open_e4, _E4),
+            fee=write_decimal(row.fee_e4, _E4),
         )
         yield from _fill_activities(wanted.account_id, described, zone)
 
@@ -186,45 +147,47 @@ def stored_movements(
 
     `credit` is the part of the account's initial cash that is reported as a loan.
     """
-    for row in db.execute(_MOVEMENTS, wanted._asdict()):
-        if row["what"] not in _MOVEMENT_TYPES:  # A busted fill is left out instead.
+    for row in account_activity.movements(db, wanted):
+        if row.what not in _MOVEMENT_TYPES:  # A busted fill is left out instead.
             continue
-        cash_type, shares_type = _MOVEMENT_TYPES[row["what"]]
-        amount, subject = write_decimal(row["amount_e4"], _E4), row["symbol"] or "cash"
+        cash_type, shares_type = _MOVEMENT_TYPES[row.what]
+        amount, subject = write_decimal(row.amount_e4, _E4), row.symbol or "cash"
         if credit and _includes_loan(db, wanted.account_id, row, credit):
             amount = queries.plain(Decimal(amount) - credit)
         details: JsonObject = {"activity_type": cash_type, "net_amount": amount}
-        if row["per_share"] is not None:
+        if row.per_share is not None:
             details |= _payment_details(row)
-        elif row["symbol"]:
+        elif row.symbol:
             details = {
                 "activity_type": shares_type,
                 "net_amount": "0",
                 "symbol": subject,
                 "qty": amount,
             }
-        details["description"] = f"{row['what'].capitalize()} ({subject})"
-        uuid = uuid_of(IdKind.MOVEMENT, row["log_index"] << _LINE_BITS | row["line"])
-        yield _non_trade(wanted.account_id, row["time_ns"], uuid, details, zone)
+        details["description"] = f"{row.what.capitalize()} ({subject})"
+        uuid = uuid_of(IdKind.MOVEMENT, row.log_index << _LINE_BITS | row.line)
+        yield _non_trade(wanted.account_id, row.time_ns, uuid, details, zone)
 
 
 def _includes_loan(
-    db: sqlite3.Connection, account_id: int, row: sqlite3.Row, credit: Decimal
+    db: sqlite3.Connection, account_id: int, row: MovementRow, credit: Decimal
 ) -> bool:
     """Whether this is the deposit that opened the account, half of which is the loan."""
-    if (row["what"], row["currency_id"], row["amount_e4"]) != ("DEPOSIT", 1, 2 * credit * 10**_E4):
+    if (row.what, row.currency_id, row.amount_e4) != ("DEPOSIT", 1, 2 * credit * 10**_E4):
         return False
-    return bool(row["log_index"] == db.execute(_FIRST_CASH, (account_id,)).fetchone()[0])
+    return row.log_index == account_activity.first_cash_index(db, account_id)
 
 
-def _payment_details(row: sqlite3.Row) -> JsonObject:
+def _payment_details(row: MovementRow) -> JsonObject:
     """`qty` is the position for a dividend, and the change of the position for a delisting."""
-    is_dividend, position = row["what"] == "DIVIDEND", row["position_e4"]
+    assert row.position_e4 is not None
+    assert row.per_share is not None
+    is_dividend, position = row.what == "DIVIDEND", row.position_e4
     return {
-        "symbol": row["symbol"],
+        "symbol": row.symbol,
         "qty": write_decimal(position if is_dividend else -position, _E4),
-        "per_share_amount": write_decimal(row["per_share"], PER_SHARE_SCALE),
-        "net_amount": write_decimal(row["amount_e4"] if row["currency_id"] == 1 else 0, _E4),
+        "per_share_amount": write_decimal(row.per_share, PER_SHARE_SCALE),
+        "net_amount": write_decimal(row.amount_e4 if row.currency_id == 1 else 0, _E4),
     }
 
 

@@ -15,33 +15,21 @@ from oms.gateways.api import contract as c
 from oms.gateways.api.holdings import money
 from oms.gateways.api.text import write_time
 from oms.gateways.dialects import queries
-from oms.history.queries.stored_trades import last_event_seq
+from oms.history.queries import stored_orders
+from oms.history.queries.progress import last_event_seq
 
-_ORDER: Final = "SELECT first_seq FROM order_rows WHERE order_id = ?"
-_EVENTS: Final = """
-SELECT what, reason, time_ns, price_e4, open_e4, explanation FROM order_events
-WHERE first_seq = ? AND event_seq < ?
-  AND what IN ('ACCEPTED', 'REPLACED', 'RESTATED', 'EXECUTED', 'CANCELED')
-ORDER BY event_seq
-"""
-_LAST_ENTRY: Final = """
-SELECT time_ns FROM order_events
-WHERE first_seq = ? AND event_seq <= ? AND what IN ('ACCEPTED', 'REPLACED')
-ORDER BY event_seq DESC LIMIT 1
-"""
 _SETS_PRICE: Final = frozenset(("SPLIT", "DIVIDEND", "ELECTED", "RELEASED", "PROTECTED"))
 _CHANGEABLE_TERMS: Final = ("stop_price", "trail", "trail_percent")
 
 
 def before_replace(after: c.Order, db: sqlite3.Connection) -> tuple[c.Order, str] | None:
     """Return the order before the replace that led to `after`, and when it got those terms."""
-    row = db.execute(_ORDER, (int(after.order_id),)).fetchone()
-    if row is None or last_event_seq(db) < int(after.seq):  # It could lack an earlier replace.
+    first_seq = stored_orders.first_seq_of(db, int(after.order_id))
+    if first_seq is None or last_event_seq(db) < int(after.seq):  # A replace could be missing.
         return None
-    (first_seq,) = row
     entered_ns, price, open_qty, terms = 0, 0, 0, ""
-    for what, reason, time_ns, price_e4, open_e4, explanation in db.execute(
-        _EVENTS, (first_seq, int(after.seq))
+    for what, reason, time_ns, price_e4, open_e4, explanation in stored_orders.changes(
+        db, first_seq, before_seq=int(after.seq)
     ):
         open_qty = open_e4
         if what in {"ACCEPTED", "REPLACED"}:
@@ -62,11 +50,11 @@ def before_replace(after: c.Order, db: sqlite3.Connection) -> tuple[c.Order, str
 
 def last_entry(order_id: int, event_seq: int, db: sqlite3.Connection) -> str | None:
     """Return the time of the order's entry or last replace, up to this event."""
-    order = db.execute(_ORDER, (order_id,)).fetchone()  # As a subquery, it causes a full scan.
-    if order is None or last_event_seq(db) < event_seq:
+    first_seq = stored_orders.first_seq_of(db, order_id)
+    if first_seq is None or last_event_seq(db) < event_seq:
         return None
-    entry = db.execute(_LAST_ENTRY, (order[0], event_seq)).fetchone()
-    return write_time(entry[0]) if entry else None
+    entered_ns = stored_orders.last_entry_ns(db, first_seq, until_seq=event_seq)
+    return None if entered_ns is None else write_time(entered_ns)
 
 
 def _read_terms(text: str) -> dict[str, str | None]:

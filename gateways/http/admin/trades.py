@@ -12,22 +12,12 @@ from oms.gateways.api.problems import Refusal
 from oms.gateways.api.roles import Role, require_administration, require_role
 from oms.gateways.api.text import write_decimal, write_time
 from oms.gateways.http.admin import contract as a
-from oms.history.queries.stored_trades import last_event_seq
+from oms.history.queries.day_trades import TradeRow, newest_trades
+from oms.history.queries.progress import last_event_seq
 from oms.messages.decimals import SCALE
 
 _ROLES: Final = (Role.ADMINISTRATOR, Role.AUDITOR)
 _ID_MAX: Final = (1 << 63) - 1
-# The search by match ID ends at the day's first fill, and reads no row of an earlier day.
-_NEWEST_FIRST: Final = """
-SELECT t.match_id, t.time_ns, t.instrument_id, t.quantity_e4, t.price_e4, t.value_e4, t.buyer_id,
-  t.seller_id, t.busted_seq
-FROM fill_rows AS f INDEXED BY fills_of_match CROSS JOIN trades AS t ON t.event_seq = f.event_seq
-WHERE f.pair > 0 AND f.match_id < :before AND f.match_id >= (
-  SELECT match_id FROM fill_rows
-  WHERE event_seq >= (SELECT max(first_seq) FROM days) ORDER BY event_seq LIMIT 1
-)
-ORDER BY f.match_id DESC LIMIT :most
-"""
 
 
 class DayTradesWanted(NoParameters, frozen=True, kw_only=True):
@@ -46,10 +36,10 @@ async def _trades(call: Call) -> Answer:
     wanted, past_days, seq = call.expect(DayTradesWanted), call.venue.past_days, call.venue.seq
     before = _ID_MAX if wanted.cursor is None else min(int(wanted.cursor), _ID_MAX)
 
-    def read(db: sqlite3.Connection) -> list[sqlite3.Row] | None:
+    def read(db: sqlite3.Connection) -> list[TradeRow] | None:
         if last_event_seq(db) < seq:
             return None
-        return db.execute(_NEWEST_FIRST, {"before": before, "most": wanted.limit + 1}).fetchall()
+        return newest_trades(db, before_id=before, limit=wanted.limit + 1)
 
     await past_days.catch_up(wanted.min_seq, is_fresh=True)
     found = await past_days.try_to_read(read)
@@ -63,7 +53,7 @@ async def _trades(call: Call) -> Answer:
     return Answer(a.TradePage(trades=rows, next=cursor))
 
 
-def _trade(row: sqlite3.Row, names: Names) -> a.DayTrade:
+def _trade(row: TradeRow, names: Names) -> a.DayTrade:
     match_id, time_ns, instrument_id, quantity, price, value, buyer_id, seller_id, busted_seq = row
     return a.DayTrade(
         match_id=str(match_id), time=write_time(time_ns), symbol=names.label(instrument_id).symbol,

@@ -9,6 +9,7 @@ from datetime import date, timedelta
 from typing import NamedTuple
 
 from oms.history.gaps import MissingDays
+from oms.history.queries.progress import Position
 from oms.history.reports import ADMIN, PROCESSES, TICKET, Report, default_date
 
 
@@ -22,13 +23,13 @@ class Present(NamedTuple):
 
 
 def unstored_days(
-    db: sqlite3.Connection, report: Report, to_date: int, present: Present
+    db: sqlite3.Connection, stored: Position, report: Report, to_date: int, present: Present
 ) -> list[MissingDays]:
     """The days that have gone on since the database's last update, unless a request ends earlier.
 
     `to_date` is 0 for a request that extends to the present.
     """
-    event_seq, open_date = db.execute("SELECT event_seq, trading_date FROM progress").fetchone()
+    event_seq, open_date = stored.event_seq, stored.trading_date
     if event_seq >= present.event_seq and (present.has_writer or report is not PROCESSES):
         return []
     first, last = default_date(db, report), present.utc_date

@@ -26,16 +26,16 @@ from oms.history import reports
 from oms.history.cells import Value, formatter
 from oms.history.gaps import MissingDays, history_of
 from oms.history.pages import Page
+from oms.history.queries.progress import Position, position
 from oms.history.reports import Report, Selection
 from oms.history.safe_text import date_text, inert
-from oms.history.store import LAYOUT, has_older_writer
+from oms.history.store import LAYOUT, has_older_writer, stored_layout
 from oms.messages.views import Directory
 
 READERS_MAX: Final = 2  # The loop's other threads stay free for the lookups of order requests.
 PENDING_MAX: Final = 4
 READ_WITHIN_S: Final = 30.0
 _STEPS_BETWEEN_CHECKS: Final = 100_000  # Instructions of SQLite, a few milliseconds.
-_PROGRESS: Final = "SELECT cluster_id, log_index, event_seq FROM progress"
 _encode = msgspec.json.Encoder().encode
 
 
@@ -96,10 +96,8 @@ def _read(
         return is_abandoned.is_set() or time.monotonic() > until_s
 
     try:
-        with closing(past_days.connect()) as db:
-            db.row_factory = None
+        with closing(past_days.connect(is_snapshot=True)) as db:
             db.set_progress_handler(must_stop, _STEPS_BETWEEN_CHECKS)
-            db.execute("BEGIN")
             return _read_page(db, directory, request)
     except sqlite3.Error as error:
         if must_stop():
@@ -109,7 +107,8 @@ def _read(
 
 
 def _read_page(db: sqlite3.Connection, directory: Directory, request: PageRequest) -> PageRead:
-    log_index, event_seq = _position(db, directory)
+    stored = _position(db, directory)
+    log_index, event_seq = stored.log_index, stored.event_seq
     report, wanted, cursor = request.report, request.wanted, request.cursor
     dates = cursor or wanted
     first, last = reports.period(db, report, dates.from_date, dates.to_date)
@@ -122,7 +121,7 @@ def _read_page(db: sqlite3.Connection, directory: Directory, request: PageReques
     missing = reports.missing(db, report, wanted)
     has_gap = bool(missing)
     if request.present is not None:
-        missing += unstored_days(db, report, request.wanted.to_date, request.present)
+        missing += unstored_days(db, stored, report, request.wanted.to_date, request.present)
     if request.is_csv:
         return PageRead(
             b"".join(lines), len(lines) - 1, following, log_index, event_seq, missing, has_gap
@@ -135,26 +134,25 @@ def _read_page(db: sqlite3.Connection, directory: Directory, request: PageReques
     return PageRead(body, len(lines), following, log_index, event_seq, missing, has_gap)
 
 
-def _position(db: sqlite3.Connection, directory: Directory) -> tuple[int, int]:
-    """The last log index and event of the database. Raises: Refusal, unless it is this venue's.
+def _position(db: sqlite3.Connection, directory: Directory) -> Position:
+    """The position of the database. Raises: Refusal, unless it is this venue's.
 
     The account IDs of another venue, or of the log before a restore, can belong to other owners.
     """
     rebuild = "the operator can rebuild it with `oms report rebuild`"
-    (layout,) = db.execute("PRAGMA user_version").fetchone()
+    layout = stored_layout(db)
     if layout and (layout != LAYOUT or has_older_writer(db)):
         raise Refusal(
             "UNAVAILABLE",
             "another release wrote the reporting database; the operator must complete the upgrade"
             " or rollback (docs/upgrades.md)",
         )
-    found = db.execute(_PROGRESS).fetchone() if layout else None
+    found = position(db) if layout else None
     if found is None:
         raise Refusal("NOT_YET", "the reporting database is still being built", retry_after_s=1)
-    cluster_id, log_index, event_seq = found
-    if (int(cluster_id, 16), history_of(db)) != (directory.cluster_id, directory.history):
+    if (found.cluster_id, history_of(db)) != (directory.cluster_id, directory.history):
         raise Refusal("UNAVAILABLE", f"the reporting database does not match the log; {rebuild}")
-    return log_index, event_seq
+    return found
 
 
 def _csv_lines(report: Report, rows: Iterable[tuple[Value, ...]]) -> list[bytes]:

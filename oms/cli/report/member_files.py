@@ -19,6 +19,7 @@ from urllib.parse import quote
 from oms.cli.report.output import FORMS, Rows, output
 from oms.cli.report.places import wrong
 from oms.history.cells import Holds, Value
+from oms.history.queries.reference_data import member_accounts
 from oms.history.reports import STATEMENT, Report, Selection, rows
 
 FEES: Final = Report(
@@ -28,12 +29,6 @@ FEES: Final = Report(
     },
     "",
 )  # fmt: skip
-_ACCOUNTS: Final = """
-SELECT coalesce((
-  SELECT name FROM admin_name_rows WHERE field = 'participant_id' AND id = participant_id
-), CAST(participant_id AS TEXT)), account, account_id
-FROM accounts ORDER BY participant_id, account_id
-"""
 _DATE, _WHAT, _CURRENCY, _AMOUNT = map(
     list(STATEMENT.columns).index, ("trading_date", "what", "currency", "amount")
 )
@@ -47,7 +42,7 @@ def write_members(
     """Write the files, and return the number of statements. Raises: SettingsError, OSError."""
     decimals = (statement.decimals[_AMOUNT],) * len(FEES.columns)
     fees, all_fees, count = FEES._replace(scaled_decimals=decimals), list[Row](), 0
-    for participant, accounts in groupby(db.execute(_ACCOUNTS).fetchall(), itemgetter(0)):
+    for participant, accounts in groupby(member_accounts(db), itemgetter(0)):
         own_folder, own_fees, count_before = folder / _file_name(participant), list[Row](), count
         for _, account, account_id in accounts:
             found = rows(db, statement, period._replace(account_id=account_id))

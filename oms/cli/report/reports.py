@@ -30,7 +30,7 @@ from oms.cli.report.places import (
     require_days,
     wrong,
 )
-from oms.cli.report.selection import Filters, catalog_of, covered_dates, period_note, selection
+from oms.cli.report.selection import Filters, catalog_of, period_note, selection
 from oms.cli.report.spool import spooled_output
 from oms.cli.texts import say
 from oms.errors import StorageError
@@ -38,6 +38,7 @@ from oms.history.cells import Value
 from oms.history.checks import AS_WRITTEN, CHECKS, damaged, faults
 from oms.history.described import described, stored_description
 from oms.history.gaps import missing_days
+from oms.history.queries.progress import covered_dates
 from oms.history.reports import REPORTS, STATEMENT, Report, missing, order_selection, rows
 from oms.history.safe_text import date_text
 from oms.history.store import DamagedStateError, Store, is_older
@@ -164,7 +165,6 @@ def check(
     except (sqlite3.DatabaseError, DamagedStateError):  # The check names the damaged tables.
         tables = Store(path_of(places), is_read_only=True)
     with tables.last_read():
-        tables.db.execute("BEGIN")  # The rows and their checksums must be of the same moment.
         for name in (AS_WRITTEN, *CHECKS):
             found = (
                 damaged(tables.db) if name == AS_WRITTEN else faults(tables.db, name, FAULTS_SHOWN)
@@ -198,16 +198,12 @@ def _write_report(name: str, asked: Asked, order: str = "") -> None:
         if places.data is None and places.file is None:
             _require_complete(store, is_partial=asked.partial)
         table: list[tuple[Value, ...]] = []
-        with spooled_output(), store.last_read():
-            store.db.execute("BEGIN")  # All queries of the report read the same moment.
-            with _selected_rows(store.db, name, filters, order, is_partial=asked.partial) as (
-                report,
-                found,
-            ):
-                if form == "table":  # A table depends on the terminal, so it is not spooled.
-                    table += islice(found, TABLE_ROWS_MAX + 1)
-                else:
-                    FORMS[form](file if asked.out else sys.stdout, report, found)
+        selected = _selected_rows(store.db, name, filters, order, is_partial=asked.partial)
+        with spooled_output(), store.last_read(), selected as (report, found):
+            if form == "table":  # A table depends on the terminal, so it is not spooled.
+                table += islice(found, TABLE_ROWS_MAX + 1)
+            else:
+                FORMS[form](file if asked.out else sys.stdout, report, found)
         if form == "table":
             FORMS[form](file, in_venue_zone(report, places), iter(table))
 
@@ -219,7 +215,6 @@ def _write_statements(places: ReportPaths, filters: Filters, out: Path, form: st
             _require_complete(store, is_partial=places.is_partial)
         with store.last_read():
             db = store.db
-            db.execute("BEGIN")  # All files are of the same moment.
             period = selection(catalog_of(db, STATEMENT), "all statements", filters)
             require_days(missing(db, STATEMENT, period), is_partial=places.is_partial)
             report = described(STATEMENT, stored_description(db))

@@ -6,6 +6,7 @@ from typing import NamedTuple
 from oms.admin.suggestions import there_are
 from oms.cli.dates import trading_date
 from oms.cli.report.places import wrong
+from oms.history.queries.reference_data import account_names, symbols
 from oms.history.reports import Report, Selection, complete_period, default_date
 from oms.history.safe_text import date_text
 
@@ -29,11 +30,7 @@ class Catalog(NamedTuple):
 
 
 def catalog_of(db: sqlite3.Connection, report: Report) -> Catalog:
-    return Catalog(
-        dict(db.execute("SELECT account_id, account FROM accounts")),
-        dict(db.execute("SELECT instrument_id, symbol FROM instruments")),
-        default_date(db, report),
-    )
+    return Catalog(account_names(db), symbols(db), default_date(db, report))
 
 
 def selection(catalog: Catalog, name: str, filters: Filters) -> Selection:
@@ -66,12 +63,6 @@ def _id_of(kind: str, name: str | None, names: dict[int, str]) -> int:
         if known == name:
             return number
     raise wrong(f"there is no {kind} {name!r}", there_are(list(names.values()), name))
-
-
-def covered_dates(db: sqlite3.Connection) -> list[int]:
-    """The trading dates that the database has."""
-    query = "SELECT trading_date FROM balances UNION SELECT trading_date FROM progress"
-    return [date for (date,) in db.execute(query) if date]
 
 
 def period_note(wanted: Selection, dates: list[int], source: str = "reporting database") -> str:

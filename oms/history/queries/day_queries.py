@@ -1,12 +1,13 @@
-"""The SQL for a page of an account's orders or executions on one trading day.
+"""Reads a page of an account's orders or executions on one trading day.
 
-`past_days.py` runs these queries. Most follow an index from the cursor, so that a page does not
-sort the whole day. The order and the cursors are the same as for the rows that a gateway keeps.
+Most queries follow an index from the cursor, so that a page does not sort the whole day. The order
+and the cursors are the same as for the rows that a gateway keeps.
 """
 
-from typing import Final
+import sqlite3
+from typing import Final, NamedTuple
 
-from oms.history.standings import COLUMNS
+from oms.history.standings import COLUMNS, OrderRow
 
 _NEARBY_IDS: Final = 64  # `nearby_orders` examines this many order IDs for each row of a page.
 _DAY: Final = "(SELECT max(day) FROM days WHERE trading_date = :date)"
@@ -54,34 +55,71 @@ _IS_DROPPED: Final = """
 """
 
 
-def executions(*, is_newest_first: bool) -> str:
-    """An execution has the IDs that its order had then, as in the gateway."""
-    return _EXECUTIONS + _page("f.event_seq", is_newest_first=is_newest_first)
+class DayQuery(NamedTuple):
+    """A query. Shape: the date as yyyymmdd, ids (instrument 0: all), the cursor, how many rows."""
+
+    date: int
+    account_id: int
+    instrument_id: int
+    cursor: int
+    limit: int
+    is_newest_first: bool = False
+    is_open: bool | None = None  # only open or only closed orders; None: both
+    since_ns: int = 0
+    # Only a query for today's rows has the gateway's cutoff and its last event.
+    cutoff_seq: int = 0
+    gateway_seq: int = 0
 
 
-def past_orders(*, is_newest_first: bool) -> str:
+class ExecutionRow(NamedTuple):
+    """A fill, with the IDs that its order had then, as in the gateway."""
+
+    event_seq: int
+    match_id: int
+    side: str
+    order_id: int
+    client_order_id: str
+    account: str
+    symbol: str
+    quantity_e4: int
+    price_e4: int
+    fee_e4: int
+    liquidity: str
+    time_ns: int
+    busted_seq: int | None
+
+
+def executions(db: sqlite3.Connection, wanted: DayQuery) -> list[ExecutionRow]:
+    query = _EXECUTIONS + _page("f.event_seq", is_newest_first=wanted.is_newest_first)
+    return list(map(ExecutionRow._make, db.execute(query, wanted._asdict())))
+
+
+def past_orders(db: sqlite3.Connection, wanted: DayQuery) -> list[OrderRow]:
     """Sort the account's day, because a replace over OUCH can give an order any later ID."""
-    page = _page("o.order_id", is_newest_first=is_newest_first)
+    page = _page("o.order_id", is_newest_first=wanted.is_newest_first)
     selection = _ORDERS.format(columns="o.first_seq", index="orders_of_account") + page
-    direction = "DESC" if is_newest_first else "ASC"
-    return _SELECTED_ORDERS.format(selection=selection, direction=direction)
+    direction = "DESC" if wanted.is_newest_first else "ASC"
+    query = _SELECTED_ORDERS.format(selection=selection, direction=direction)
+    return db.execute(query, wanted._asdict()).fetchall()
 
 
-def nearby_orders(*, is_newest_first: bool) -> str:
+def nearby_orders(db: sqlite3.Connection, wanted: DayQuery) -> list[OrderRow]:
     """Select the first rows of `past_orders` without sorting, from the IDs next to the cursor."""
     reach = f"{_NEARBY_IDS} * :limit"
-    if is_newest_first:
+    if wanted.is_newest_first:
         page = f"BETWEEN :cursor - {reach} AND :cursor - 1 ORDER BY o.order_id DESC"
     else:
         page = f"BETWEEN :cursor + 1 AND :cursor + {reach} ORDER BY o.order_id"
     orders = _ORDERS.format(columns=COLUMNS, index="order_numbers")
-    return f"{orders} AND o.order_id {page} LIMIT :limit"
+    query = f"{orders} AND o.order_id {page} LIMIT :limit"
+    return db.execute(query, wanted._asdict()).fetchall()
 
 
-def dropped_orders(*, is_newest_first: bool) -> str:
+def dropped_orders(db: sqlite3.Connection, wanted: DayQuery) -> list[OrderRow]:
     """Select today's closed orders by their IDs, which is the order of the gateway's list."""
-    page = _page("o.order_id", floor=_ID_BEFORE_DAY, is_newest_first=is_newest_first)
-    return _ORDERS.format(columns=COLUMNS, index="order_numbers") + _IS_DROPPED + page
+    page = _page("o.order_id", floor=_ID_BEFORE_DAY, is_newest_first=wanted.is_newest_first)
+    query = _ORDERS.format(columns=COLUMNS, index="order_numbers") + _IS_DROPPED + page
+    return db.execute(query, wanted._asdict()).fetchall()
 
 
 def _page(key: str, *, is_newest_first: bool, floor: str = "0") -> str:

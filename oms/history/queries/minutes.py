@@ -1,7 +1,7 @@
 """Public trades and the bars that add them up, in integers.
 
-Used by `tape.py` and `stored_trades.py`, which produce them, and by their readers. Pure. The units
-of prices and quantities are those of the producer.
+Used by `stored_trades.py` and a gateway's tape, which produce them, and by their readers. Pure. The
+units of prices and quantities are those of the producer.
 """
 
 from collections.abc import Sequence

@@ -8,7 +8,7 @@ from bisect import bisect_left
 from typing import Final
 
 from oms.history.gaps import MissingDays
-from oms.history.queries.stored_trades import last_event_seq
+from oms.history.queries.progress import last_event_seq
 
 _GAPS: Final = "SELECT log_index, from_date, to_date FROM gaps ORDER BY log_index"
 _ENTRY: Final = """

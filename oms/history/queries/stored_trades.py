@@ -1,16 +1,14 @@
-"""Reads public trades, their bars, stock splits and dividends from the reporting database.
+"""Reads public trades and their bars from the reporting database.
 
-Called by `trade_history.py` and `past_days.py`, in a thread, because every function blocks. Amounts
-are in units of 0.0001. The database has each fill of an auction, which market data publishes as one
-trade. The fills are added up here, so that a trade keeps its ID after the nodes drop it.
+The database has each fill of an auction, which market data publishes as one trade. The fills are
+added up here, so that a trade keeps its ID after the nodes drop it.
 """
 
 import sqlite3
 from bisect import bisect_left
 from collections.abc import Iterator
-from fractions import Fraction
 from itertools import islice
-from typing import Final, NamedTuple
+from typing import Final
 
 from oms.history.positions import BLOCK_BITS
 from oms.history.queries.minutes import FOREVER, Bar, Trade, TradeRange, bar_of, join
@@ -77,56 +75,17 @@ WHERE t.pair > 0 AND t.match_id >= ? AND t.match_id < ? AND NOT EXISTS (
   SELECT 1 FROM fill_rows AS n WHERE n.pair > 0 AND n.match_id = t.match_id + 1
 ) ORDER BY t.match_id LIMIT 1
 """
-_SPLITS: Final = """
-SELECT time_ns, json_extract(fields, '$.new_shares'), json_extract(fields, '$.old_shares')
-FROM admin WHERE command = 'SPLIT_SHARES' AND result = 'APPLIED'
-  AND json_extract(fields, '$.is_repeated') IS NULL
-  AND json_extract(fields, '$.instrument_id') = ?
-ORDER BY log_index, place
-"""
-# A rejected or repeated command has no `price_fall`.
-_DIVIDENDS: Final = """
-SELECT time_ns, json_extract(fields, '$.amount'), json_extract(fields, '$.price_before'),
-  json_extract(fields, '$.price_fall') AS price_fall
-FROM admin WHERE command = 'PAY_DIVIDEND' AND price_fall IS NOT NULL
-  AND json_extract(fields, '$.instrument_id') = ?
-ORDER BY log_index, place
+# The `+` makes SQLite use the index of days, not read all days.
+_TRADING_PERIOD: Final = """
+SELECT coalesce(min(time_ns), 0), coalesce(max(time_ns), 0) FROM trades
+WHERE trading_date = :date AND +instrument_id = :instrument_id
 """
 
 
-class Split(NamedTuple):
-    """A stock split. `ratio` is the number of new shares for one old share."""
-
-    time_ns: int
-    ratio: Fraction
-
-
-class Dividend(NamedTuple):
-    """A cash dividend. The fields are those of its CORPORATE_ACTION event."""
-
-    time_ns: int
-    per_share: int
-    price_before: int
-    price_fall: int
-
-    @property
-    def price_factor(self) -> Fraction:
-        """The last price after the dividend, divided by that before it."""
-        return Fraction(max(self.price_before - self.price_fall, 1), self.price_before)
-
-
-def dividends(db: sqlite3.Connection, instrument_id: int) -> list[Dividend]:
-    return [Dividend(*row) for row in db.execute(_DIVIDENDS, (instrument_id,))]
-
-
-def splits(db: sqlite3.Connection, instrument_id: int) -> list[Split]:
-    rows = db.execute(_SPLITS, (instrument_id,))
-    return [Split(time_ns, Fraction(new, old)) for time_ns, new, old in rows]
-
-
-def last_event_seq(db: sqlite3.Connection) -> int:
-    row = db.execute("SELECT event_seq FROM progress").fetchone()
-    return 0 if row is None else int(row[0])
+def trading_period(db: sqlite3.Connection, *, date: int, instrument_id: int) -> TradeRange:
+    """The times of an instrument's first and last trade on a trading day, or zeros."""
+    values = {"date": date, "instrument_id": instrument_id}
+    return TradeRange(*db.execute(_TRADING_PERIOD, values).fetchone())
 
 
 def first_trade_ns(db: sqlite3.Connection) -> int:

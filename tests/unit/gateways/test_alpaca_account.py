@@ -7,6 +7,7 @@ import pytest
 from oms.gateways.api import past_days
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.trade_history import TradeHistory
+from oms.history.queries.day_queries import DayQuery
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, AlpacaTrader, column, values
@@ -246,7 +247,7 @@ def test_deposits_beyond_a_database_that_is_turned_off_are_rejected(tmp_path, mo
         assert column(rows, "activity_type") == ["FILL", "CSD", "CSD"]
         for request in (
             database.catch_up(await database.last_event() + 1, is_fresh=True),
-            database.orders(past_days.DayQuery(20990302, ACCOUNT_ID, 0, 0, 1)),
+            database.orders(DayQuery(20990302, ACCOUNT_ID, 0, 0, 1)),
         ):
             with pytest.raises(Refusal, match="`history` is turned off"):
                 await request

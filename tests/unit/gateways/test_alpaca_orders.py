@@ -7,10 +7,10 @@ from decimal import Decimal
 
 import pytest
 
-from oms.gateways.dialects.alpaca import stored_revisions
 from oms.gateways.dialects.alpaca.dialect import ALPACA, TRADING
 from oms.gateways.dialects.alpaca.market import MARKET
 from oms.gateways.dialects.alpaca.notes import PLAIN, OrderNote, read_note
+from oms.history.queries import stored_orders
 from oms.history.store import Store
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase
@@ -239,7 +239,7 @@ def test_a_market_order_is_limited_to_what_the_cash_pays_with_the_fee(maker, tak
 
 @pytest.mark.parametrize("name", ["_ORDER", "_EVENTS", "_LAST_ENTRY"])
 def test_the_lookup_of_a_replaced_order_scans_no_table(name, tmp_path):
-    query, path = getattr(stored_revisions, name), tmp_path / "history.sqlite"
+    query, path = getattr(stored_orders, name), tmp_path / "history.sqlite"
     Store(path).close()
     with closing(sqlite3.connect(path)) as db:
         plan = db.execute(f"EXPLAIN QUERY PLAN {query}", [1] * query.count("?")).fetchall()

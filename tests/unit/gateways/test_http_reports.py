@@ -21,6 +21,7 @@ from oms.gateways.http.reports.cursors import Cursor, read_cursor
 from oms.gateways.http.reports.outdated import Present, unstored_days
 from oms.history import damage_mark
 from oms.history.following import follow, open_projector
+from oms.history.queries.progress import Position
 from oms.history.reports import REPORTS
 from oms.history.store import Store
 from oms.messages import admin_commands as ac
@@ -408,11 +409,11 @@ def test_a_day_whose_end_is_stored_is_missing_only_if_it_can_change(today, to_da
     with closing(sqlite3.connect(":memory:")) as db:
         db.execute("CREATE TABLE progress AS SELECT 5 AS event_seq, 0 AS trading_date")
         db.execute("CREATE TABLE balances AS SELECT 20260331 AS trading_date")
-        present = Present(9, today, 20260403)
+        stored, present = Position(1, 1, 5, 0), Present(9, today, 20260403)
         for name in ("statement", "fills", "orders"):
-            assert unstored_days(db, REPORTS[name], to_date, present) == expected
+            assert unstored_days(db, stored, REPORTS[name], to_date, present) == expected
         # Without a last date, this report also has the commands since the day's end.
-        commands = unstored_days(db, REPORTS["admin"], to_date, present)
+        commands = unstored_days(db, stored, REPORTS["admin"], to_date, present)
         assert commands == ([] if to_date else [(20260331, today or 20260403)])
 
 

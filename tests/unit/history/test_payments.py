@@ -9,7 +9,7 @@ import pytest
 
 from oms.history import pages, reports, splits
 from oms.history.following import follow, open_projector
-from oms.history.queries import stored_trades
+from oms.history.queries import corporate_actions
 from oms.history.store import FILE, Store
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
@@ -103,7 +103,7 @@ def test_a_repeated_split_converts_nothing(tmp_path, days):
     assert report(tmp_path, "reason", "order", 1) == [("",), ("SPLIT",)]
     with closing(Store(tmp_path / FILE)) as store:
         assert len(store.db.execute(splits._RATIOS).fetchall()) == 1
-        assert len(store.db.execute(stored_trades._SPLITS, (ALDER,)).fetchall()) == 1
+        assert len(store.db.execute(corporate_actions._SPLITS, (ALDER,)).fetchall()) == 1
 
 
 def test_trades_a_split_and_several_payments_in_one_entry(tmp_path, days):
