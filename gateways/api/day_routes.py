@@ -83,8 +83,8 @@ async def profit(call: Call) -> Answer:
 
 async def _read_profit(call: Call) -> c.Profit:
     venue, wanted = call.venue, call.expect(ProfitWanted)
-    account_id = venue.account_id(call.asker, call.path["account"])
-    content = (await venue.account_channel(call.asker, call.path["account"])).content
+    account_id = venue.accounts.id_of(call.asker, call.path["account"])
+    content = (await venue.accounts.channel(call.asker, call.path["account"])).content
     assert isinstance(content, AccountContent)
     account, seq = await venue.questions.account(account_id, wanted.min_seq)
     rows = await _value(venue, content.history, account, seq)

@@ -1,7 +1,7 @@
 """Keeps a reporting database that is behind from answering for orders that a gateway has dropped.
 
-Such a database lacks the order, or still shows it as open. `venue.py` and `links.py` call this
-before they accept either result. An order that has ended in the database needs no check.
+Such a database lacks the order, or still shows it as open. `order_queries.py` and `links.py` call
+this before they accept either result. An order that has ended in the database needs no check.
 """
 
 import asyncio

@@ -1,9 +1,9 @@
 """Decides which of an account's events a new order needs, so that it need not wait for a load.
 
-Called by `venue.py` and `links.py`. The log recognizes a repeated request of the same trading day,
-and the account's new events describe the order. A new order therefore overtakes a long load, unless
-it could repeat a request of the previous day (`repeats.py`), or a subscriber is waiting. A short
-load comes first, so that the gateway has nothing left to do after its response.
+Called by `order_commands.py` and `links.py`. The log recognizes a repeated request of the same
+trading day, and the account's new events describe the order. A new order therefore overtakes a long
+load, unless it could repeat a request of the previous day (`repeats.py`), or a subscriber is
+waiting. A short load comes first, so that the gateway has nothing left to do after its response.
 """
 
 import asyncio

@@ -25,7 +25,7 @@ SENT_WITHIN_S: Final = 300  # Across a change of day, a proof covers this time b
 async def find(venue: Venue, asker: Asker, name: str) -> c.Order:
     """Return the order that an accepted request has given this ID. Raises: Refusal."""
     try:
-        return await venue.order_by_name(asker, name)
+        return await venue.orders.by_name(asker, name)
     except Refusal as refusal:
         if not _is_absence(refusal):
             raise
@@ -47,7 +47,7 @@ async def _find_or_rule_out(venue: Venue, asker: Asker, name: str, deadline_ns: 
     deadline, has_passed = write_time(deadline_ns), False
     try:
         has_passed = await venue.requests.has_log_passed(asker, deadline_ns)
-        return await venue.order_by_name(asker, name)
+        return await venue.orders.by_name(asker, name)
     except Refusal as refusal:
         if refusal.is_stored and not has_passed:
             text = f"{refusal.detail}; another copy can still be accepted until {deadline}"
@@ -80,7 +80,7 @@ async def _with_rejection(
     found, sessions = [], venue.names.sharing(asker)
     for account_id in asker.rights:
         if has_right(asker, account_id, reads=False):
-            states = await venue.orders_of(asker, account_id)
+            states = await venue.accounts.orders_of(asker, account_id)
             rejected = states.rejected_requests.newest_first(sessions, name)
             if one := next((one for one in rejected if one.time_ns in times_ns), None):
                 found.append(one)

@@ -29,15 +29,17 @@ from oms.messages.reasons import CancelReason
 
 async def enter(venue: Venue, asker: Asker, request: LinkRequest) -> tuple[c.Link, bool]:
     """Enter a link. Returns it, and whether the request is a repeat. Raises: Refusal."""
-    orders = request.orders(venue.names, partial(venue.account_id, asker, reads=False))
+    orders = request.orders(venue.names, partial(venue.accounts.id_of, asker, reads=False))
     account_id, first_name = orders[0].account_id, request.members[0].name
     earlier = await venue.entries.prepare(asker, account_id)
     if earlier and _entered_the_day_before(venue, asker, earlier, request, orders):
-        await venue.is_known(asker, first_name)  # Afterwards, all earlier events are known here.
+        await venue.orders.is_known(
+            asker, first_name
+        )  # Afterwards, all earlier events are known here.
         if link_id := _entered_the_day_before(venue, asker, earlier, request, orders):
             return await _describe_changed(venue, earlier, link_id), True
     problem = await _check_steps(venue, request, orders)
-    if problem is not None and not await venue.is_known(asker, first_name):
+    if problem is not None and not await venue.orders.is_known(asker, first_name):
         raise problem
     command = request.command(orders, venue.requests.log_ns)
     outcome = await venue.requests.submit_link(asker, command, request.within_ms)
@@ -54,7 +56,7 @@ async def find(venue: Venue, asker: Asker, link_id: int) -> c.Link:
 
 async def find_own(venue: Venue, asker: Asker, link_id: int) -> c.Link:
     """A link that the user has entered, even without the permission to read. Raises: Refusal."""
-    async for states in venue.search(asker, link_id, reads=False):
+    async for states in venue.orders.search(asker, link_id, reads=False):
         if _may_see(venue, asker, states, link_id):
             return await _describe(venue, states, link_id)
     raise not_found(venue.past_days, f"link {link_id}")
@@ -63,7 +65,7 @@ async def find_own(venue: Venue, asker: Asker, link_id: int) -> c.Link:
 async def shape_of(venue: Venue, asker: Asker, link: c.Link) -> Membership | None:
     """Return how a link was entered, if the gateway still has one of its orders."""
     account = (link.entry or link.legs[0]).account
-    states = await venue.orders_of(asker, venue.names.account_id(account))
+    states = await venue.accounts.orders_of(asker, venue.names.account_id(account))
     return next((order.link for order in states.of_link(int(link.link_id))), None)
 
 
@@ -86,14 +88,14 @@ async def cancel(
             return await _describe_canceled(venue, asker, states, link_id)
         cancel_id = ""  # The log takes an ID only once.
         if not order.is_over:  # Otherwise it has just ended, and the other leg may still be open.
-            raise await venue.refused(asker, outcome, order=order)
+            raise await venue.refusals.of_request(asker, outcome, order=order)
     link = await _describe_canceled(venue, asker, states, link_id)
     causes = [one for one in states.of_link(link_id) if one.reason != CancelReason.LINKED.name]
     last = max(causes, key=lambda one: one.event_seq, default=None)
     if last is not None and last.status != OrdStatus.CANCELED:
         shown = describe.order(last, venue.names)
         text = f"the link has already ended, because order {shown.order_id} is {shown.ord_status}"
-        raise Refusal("ORDER_NOT_CANCELABLE", text, order=venue.visible(asker, last))
+        raise Refusal("ORDER_NOT_CANCELABLE", text, order=venue.orders.visible(asker, last))
     return link
 
 
@@ -147,8 +149,8 @@ async def _check_steps(
 async def _refused(venue: Venue, asker: Asker, request: LinkRequest, outcome: Outcome) -> Refusal:
     member = request.members[-1 - (outcome.later_orders or 0)]
     if outcome.later_orders is None or outcome.reason == "TOO_LATE":
-        return await venue.refused(asker, outcome._replace(refusal=b""), member.name)
-    refusal = await venue.entry_refused(asker, outcome, member.order.symbol, member.name)
+        return await venue.refusals.of_request(asker, outcome._replace(refusal=b""), member.name)
+    refusal = await venue.refusals.of_entry(asker, outcome, member.order.symbol, member.name)
     if outcome.reason == "CLIENT_ORDER_ID_USED" and member.order.client_order_id is None:
         refusal.detail = (
             "the client order ID that was generated for this order belongs to an earlier link"
@@ -161,11 +163,11 @@ async def _states_with(venue: Venue, asker: Asker, link_id: int, *, reads: bool)
     """The orders of the account that has the link. Raises: Refusal."""
     states = await _find_states(venue, asker, link_id, reads=reads)
     if states is None:
-        await venue.catch_up_to(asker, link_id)
+        await venue.orders.catch_up_to(asker, link_id)
         states = await _find_states(venue, asker, link_id, reads=reads)
     known = [] if states is None else states.of_link(link_id)
     if reads and _lacks_orders(known):
-        await require_dropped(venue.past_days, venue.search(asker, link_id, reads=True))
+        await require_dropped(venue.past_days, venue.orders.search(asker, link_id, reads=True))
         states = await _find_states(venue, asker, link_id, reads=True)
     if states is None:
         raise not_found(venue.past_days, f"link {link_id}")
@@ -175,20 +177,20 @@ async def _states_with(venue: Venue, asker: Asker, link_id: int, *, reads: bool)
 async def _find_states(
     venue: Venue, asker: Asker, link_id: int, *, reads: bool
 ) -> OrderStates | None:
-    async for states in venue.search(asker, link_id, reads=reads):
+    async for states in venue.orders.search(asker, link_id, reads=reads):
         orders = states.of_link(link_id)
         if orders and access.may_find(venue.names, asker, orders, reads=reads):
             return states
     for row in await venue.past_days.recall([link_id]) if reads else ():
         if row.order.link_id == link_id and has_right(asker, row.order.account_id, reads=True):
-            return await venue.orders_of(asker, row.order.account_id)
+            return await venue.accounts.orders_of(asker, row.order.account_id)
     return None
 
 
 async def _describe(venue: Venue, states: OrderStates, link_id: int) -> c.Link:
     """Describe a link. Orders that ended days ago are read from the reporting database."""
     known = states.of_link(link_id)
-    described = await venue.describe_orders(states, known)
+    described = await venue.orders.describe_orders(states, known)
     found: dict[int, tuple[OrderState, c.Order]] = {
         state.link.place: (state, order) for state, order in zip(known, described, strict=True)
     }

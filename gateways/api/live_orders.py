@@ -1,8 +1,8 @@
 """Finds out what recent events do not contain of live orders: their sessions, trailing stop prices.
 
-Called by `channel_table.py` for the old orders of an account, and by `venue.py` for each answer
-with trailing stops, whose prices change without an event. Nodes know both. Promises: a node is
-asked again only after new events, and one at a time, because it looks through all orders.
+Called by `channel_table.py` for the old orders of an account, and by `order_queries.py` for each
+answer with trailing stops, whose prices change without an event. Nodes know both. Promises: a node
+is asked again only after new events, and one at a time, because it looks through all orders.
 """
 
 import asyncio

@@ -1,4 +1,4 @@
-"""Checks a new or changed order before the gateway sends it to the log. Called by `venue.py`."""
+"""Checks a new or changed order before the gateway sends it to the log."""
 
 from collections.abc import Callable
 from typing import Final
@@ -21,15 +21,19 @@ _NO_CLOSE: Final = (
 
 
 class OrderChecks:
-    """The hooks of a paper venue replace `never_closes`."""
+    """`never_closes` tells whether a paper venue has no closing auction for an instrument ID."""
 
     def __init__(
-        self, questions: Questions, reader: EventReader, names: Callable[[], Names]
+        self,
+        questions: Questions,
+        reader: EventReader,
+        names: Callable[[], Names],
+        never_closes: Callable[[int], bool],
     ) -> None:
         self._questions = questions
         self._reader = reader
         self._names = names
-        self.never_closes: Callable[[int], bool] = lambda _instrument_id: False
+        self._never_closes = never_closes
 
     async def problem(
         self,
@@ -62,4 +66,4 @@ class OrderChecks:
             return False
         if changed is not None and changed.time_in_force == request.time_in_force:
             return False
-        return self.never_closes(view.instrument_id)
+        return self._never_closes(view.instrument_id)

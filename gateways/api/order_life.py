@@ -22,8 +22,8 @@ _HEAD: Final = pick("kind", "session_id", "order_id", "orig_user_ref_num")
 
 
 async def order_life(venue: Venue, asker: Asker, order: c.Order) -> c.OrderEvents:
-    channel = await venue.account_channel(asker, order.account)
-    states = await venue.states(asker, order.account)
+    channel = await venue.accounts.channel(asker, order.account)
+    states = await venue.accounts.states(asker, order.account)
     state = states.by_id.get(int(order.order_id))
     if state is None or not state.first_seq:
         raise _too_old()

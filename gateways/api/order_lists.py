@@ -56,7 +56,7 @@ async def list_orders(call: Call) -> Answer:
     """
     wanted, venue = call.expect(OrdersWanted), call.venue
     query = _query(call, wanted)._replace(is_open=wanted.open)
-    states = await venue.states(call.asker, wanted.account)
+    states = await venue.accounts.states(call.asker, wanted.account)
     renumbering, user_id = states.renumbering, call.asker.user.user_id
     since_seq, kept = 0, list[OrderState]()
     if not _is_past(venue, wanted):
@@ -81,9 +81,9 @@ async def list_orders(call: Call) -> Answer:
 async def all_orders(call: Call, wanted: OrdersWanted) -> AsyncIterator[c.Order]:
     """Yield every page of an undated list, with the orders of one moment. Raises: Refusal."""
     query = _query(call, wanted)._replace(is_open=wanted.open)
-    states = await call.venue.states(call.asker, wanted.account)
+    states = await call.venue.accounts.states(call.asker, wanted.account)
     kept = await _kept_orders(states, query, 0, most=None)
-    async for order in call.venue.describe_each(states, kept):
+    async for order in call.venue.orders.describe_each(states, kept):
         yield order
 
 
@@ -100,7 +100,7 @@ async def _past_page(venue: Venue, states: OrderStates, query: DayQuery) -> c.Or
         standings, is_last = await database.orders(query)
         is_behind = False
     known = [states.by_id.get(row.order.order_id) async for row in in_steps(standings)]
-    described = iter(await venue.describe_orders(states, list(filter(None, known))))
+    described = iter(await venue.orders.describe_orders(states, list(filter(None, known))))
     past = [
         describe.past_order(row, venue.names) if state is None else next(described)
         async for row, state in in_steps(zip(standings, known, strict=True))
@@ -118,7 +118,7 @@ async def _present_page(
     query = query._replace(cutoff_seq=cutoff.event_seq, gateway_seq=venue.seq)
     is_cut = not query.is_open and _is_cut(query, cutoff, since_seq)
     order_ids = [one.order_id for one in kept]  # A replace during the wait can change an ID.
-    rows = dict(zip(order_ids, await venue.describe_orders(states, kept), strict=True))
+    rows = dict(zip(order_ids, await venue.orders.describe_orders(states, kept), strict=True))
     if is_cut and query.date:
         oldest = states.by_id.get(_lowest_key(rows, query))
         oldest_seq = oldest.first_seq if oldest else 0
@@ -136,7 +136,9 @@ async def list_executions(call: Call) -> Answer:
     """
     wanted, venue = call.expect(ExecutionsWanted), call.venue
     query = _query(call, wanted)
-    states = None if _is_past(venue, wanted) else await venue.states(call.asker, wanted.account)
+    states = (
+        None if _is_past(venue, wanted) else await venue.accounts.states(call.asker, wanted.account)
+    )
     if states is None or _is_past(venue, wanted):  # The day can end while the account is loaded.
         return Answer(await venue.past_days.executions(query))
     since_seq = _day_seq(venue) if query.date else 0
@@ -155,7 +157,7 @@ def _query(call: Call, wanted: ExecutionsWanted) -> DayQuery:
     """Resolve the request's names. The date is 0 if the request has none. Raises: Refusal."""
     return DayQuery(
         date=int(wanted.trading_date or 0),
-        account_id=call.venue.account_id(call.asker, wanted.account),
+        account_id=call.venue.accounts.id_of(call.asker, wanted.account),
         instrument_id=call.venue.instrument_id(wanted.symbol),
         cursor=wanted.cursor,
         limit=wanted.limit,
@@ -238,7 +240,7 @@ async def _dropped_rows[T](
     venue = call.venue
     if oldest_seq > query.cutoff_seq:
         return [], not await venue.past_days.can_provide(query.cutoff_seq)
-    channel = await venue.account_channel(call.asker, venue.names.accounts[query.account_id])
+    channel = await venue.accounts.channel(call.asker, venue.names.accounts[query.account_id])
     assert isinstance(channel.content, AccountContent)
     needed_seq = max(query.cutoff_seq, channel.content.history.last_bust_seq)
     longer = query._replace(limit=query.limit + 1)

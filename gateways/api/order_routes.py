@@ -47,7 +47,7 @@ async def _enter(call: Call) -> Answer:
     name = entry.client_order_id or default_id(call)
     bracket = link_members.of_order(entry, name)
     if bracket is None:
-        order, is_repeat = await call.venue.enter(call.asker, entry, name)
+        order, is_repeat = await call.venue.order_commands.enter(call.asker, entry, name)
     else:
         link, is_repeat = await links.enter(call.venue, call.asker, bracket)
         if link.entry is None:
@@ -100,7 +100,7 @@ async def _change(call: Call) -> Answer:
     """
     order = await order_to_change(call)
     change = in_time(call, call.expect(c.OrderChange))
-    order, is_repeat = await call.venue.change(call.asker, order, change)
+    order, is_repeat = await call.venue.order_commands.change(call.asker, order, change)
     return Answer(order, is_repeat=is_repeat)
 
 
@@ -110,7 +110,9 @@ async def _cancel(call: Call) -> Answer:
     Cancels the remaining quantity. Canceling an order that is already canceled also succeeds.
     """
     order = await order_to_change(call)
-    return Answer(await call.venue.cancel(call.asker, order, call.within_ms, call.cancel_id))
+    return Answer(
+        await call.venue.order_commands.cancel(call.asker, order, call.within_ms, call.cancel_id)
+    )
 
 
 async def _cancel_by_name(call: Call) -> Answer:
@@ -130,8 +132,10 @@ async def _order(call: Call, *, is_target: bool = False) -> c.Order:
     """The order that the request names; `is_target`: it is to be changed. Raises: Refusal."""
     if isinstance(call.parameters, NamedOrder):
         name = call.parameters.client_order_id
-        return await call.venue.order_by_name(call.asker, name, is_target=is_target)
-    return await call.venue.order(call.asker, id_in_path(call, "order_id"), reads=not is_target)
+        return await call.venue.orders.by_name(call.asker, name, is_target=is_target)
+    return await call.venue.orders.by_id(
+        call.asker, id_in_path(call, "order_id"), reads=not is_target
+    )
 
 
 def id_in_path(call: Call, variable: str) -> int:
@@ -148,7 +152,9 @@ async def _cancel_all(call: Call) -> Answer:
     Cancels the matching orders of every user and protocol, and responds when all are canceled.
     """
     request = call.expect(c.MassCancel)
-    return Answer(c.Canceled(await call.venue.cancel_all(call.asker, request, call.within_ms)))
+    return Answer(
+        c.Canceled(await call.venue.order_commands.cancel_all(call.asker, request, call.within_ms))
+    )
 
 
 ENTRY_PROBLEMS: Final = ("CLIENT_ORDER_ID_USED", "TOO_LATE", "OUTCOME_UNKNOWN", "UNAVAILABLE")

@@ -10,10 +10,11 @@ import sqlite3
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final, NamedTuple, TypeVar, cast
 
 from oms.gateways.api import contract as c
 from oms.gateways.api import describe
+from oms.gateways.api.fields import Side
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.steps import in_steps
 from oms.gateways.api.text import write_decimal, write_time
@@ -42,15 +43,29 @@ _T = TypeVar("_T")
 type PageQuery[Row] = Callable[[sqlite3.Connection, DayQuery], list[Row]]
 
 
+class Writer(NamedTuple):
+    """What a gateway knows about the process `history`, which writes the tables."""
+
+    # This function starts a writer that runs only on demand, and then returns True.
+    start: Callable[[], bool] = lambda: False
+    is_on_demand: Callable[[], bool] = lambda: False
+    is_unstarted: Callable[[], bool] = lambda: False
+    is_turned_off: Callable[[], bool] = lambda: False  # No process writes the tables.
+
+
+NO_WRITER: Final = Writer()
+
+
 class PastDays:
     """The tables in one file. `event_seq` returns the last event that the gateway has read."""
 
-    def __init__(self, tables: Path, event_seq: Callable[[], int] = lambda: 0) -> None:
-        # It starts the tables' writer and returns True, if the venue runs it only on demand.
-        self.start_writer: Callable[[], bool] = lambda: False
-        self.is_on_demand: Callable[[], bool] = lambda: False
-        self.lacks_writer: Callable[[], bool] = lambda: False
-        self.is_turned_off: Callable[[], bool] = lambda: False  # No process writes the tables.
+    def __init__(
+        self, tables: Path, event_seq: Callable[[], int] = lambda: 0, writer: Writer = NO_WRITER
+    ) -> None:
+        self.start_writer: Final = writer.start
+        self.is_on_demand: Final = writer.is_on_demand
+        self.lacks_writer: Final = writer.is_unstarted
+        self.is_turned_off: Final = writer.is_turned_off
         self._final_seq, self._recheck_at_s = FOREVER, -math.inf
         self.overdue_seq = 0  # This is the last event for which a request has waited in vain.
         self._rechecking = asyncio.Lock()
@@ -341,7 +356,8 @@ def describe_execution(row: ExecutionRow) -> c.Execution:
         exec_id=describe.exec_id(row.match_id, _SIDE_CODES[row.side]),
         match_id=str(row.match_id), order_id=str(row.order_id),
         client_order_id=row.client_order_id or None, account=row.account,
-        symbol=row.symbol, side=row.side, last_qty=write_decimal(row.quantity_e4, _E4),
+        symbol=row.symbol, side=cast("Side", row.side),
+        last_qty=write_decimal(row.quantity_e4, _E4),
         last_price=write_decimal(row.price_e4, _E4), fee=write_decimal(row.fee_e4, _E4),
         liquidity=row.liquidity, time=write_time(row.time_ns), seq=str(row.event_seq),
         is_busted=row.busted_seq is not None,

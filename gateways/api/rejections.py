@@ -35,7 +35,7 @@ async def list_rejections(call: Call) -> Answer:
     """
     wanted, venue = call.expect(RejectionsWanted), call.venue
     first_ns = since_ns(wanted.since)
-    states = await venue.states(call.asker, wanted.account)
+    states = await venue.accounts.states(call.asker, wanted.account)
     is_cut = states.rejections_cutoff().time_ns >= first_ns
     rows, cursor = list[c.Rejection](), None
     async for one in in_steps(_selected(states, wanted, first_ns)):

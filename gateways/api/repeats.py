@@ -1,9 +1,10 @@
 """Recognizes requests that are repeated on a new trading day, when the log has dropped their ids.
 
-Called by `venue.py`. The log keeps a client order id for its trading day, or until a reset; after
-that a new order may have the same one. But a client that got no answer in a day's last minutes
-repeats its request in the first minutes of the next day, so the account's events are checked, too.
-Promises: a request that took effect within the last REPEATED_WITHIN_S is recognized on a new day.
+Called by `order_commands.py` and `order_queries.py`. The log keeps a client order id for its
+trading day, or until a reset; after that a new order may have the same one. But a client that got
+no answer in a day's last minutes repeats its request in the first minutes of the next day, so the
+account's events are checked, too. Promises: a request that took effect within the last
+REPEATED_WITHIN_S is recognized on a new day.
 """
 
 from collections.abc import Callable, Iterable

@@ -47,8 +47,8 @@ async def _accounts(call: Call) -> Answer:
 
 async def _account(call: Call) -> Answer:
     """Get an account's cash, positions and limits."""
-    account_id = call.venue.account_id(call.asker, call.path["account"])
-    return Answer(await call.venue.account(account_id, call.parameters.min_seq))
+    account_id = call.venue.accounts.id_of(call.asker, call.path["account"])
+    return Answer(await call.venue.accounts.read(account_id, call.parameters.min_seq))
 
 
 async def _instruments(call: Call) -> Answer:

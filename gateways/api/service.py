@@ -11,9 +11,10 @@ from oms.gateways.api.identity import Identity
 from oms.gateways.api.key_guard import KeyGuard
 from oms.gateways.api.limits import Limits
 from oms.gateways.api.logins import Logins
-from oms.gateways.api.past_days import NO_TABLES
+from oms.gateways.api.past_days import NO_TABLES, NO_WRITER, Writer
 from oms.gateways.api.stream import Streams
 from oms.gateways.api.venue import Venue
+from oms.gateways.api.venue_facts import NO_FILES, NO_SIMULATION, HostFiles, Simulation
 from oms.gateways.login_guard import PasswordGuard
 from oms.gateways.login_throttle import API_PASSWORDS
 from oms.gateways.tcp.password_pool import PasswordPool
@@ -39,14 +40,26 @@ class ApiService:
         rates: dict[str, int],
         weight_per_minute: int | None = None,
         tables: Path = NO_TABLES,
+        writer: Writer = NO_WRITER,
+        files: HostFiles = NO_FILES,
+        simulation: Simulation = NO_SIMULATION,
     ) -> None:
-        self.venue = Venue(link, directory, clock, log, gateway, tables)
+        self.venue = Venue(
+            link,
+            directory,
+            clock,
+            log,
+            gateway,
+            tables,
+            writer=writer,
+            files=files,
+            simulation=simulation,
+        )
         self._link = link
         self._passwords = PasswordPool(clock, cores)
         guards = PasswordGuard(API_PASSWORDS, clock, log), KeyGuard(clock, log)
         logins = Logins(self.venue, directory, Identity(secret), self._passwords, *guards)
-        # The HTTP gateway replaces the function `reset_ns` later.
-        limits = Limits(rates, weight_per_minute, lambda: self.venue.reset_ns())  # noqa: PLW0108
+        limits = Limits(rates, weight_per_minute, files.reset_ns)
         self.shared = Shared(self.venue, logins, limits, clock, log, link.cutoff)
         self.streams = Streams(self.shared)
 

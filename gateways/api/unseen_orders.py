@@ -1,7 +1,7 @@
 """Lets a gateway catch up before it denies that an order exists.
 
-Another gateway can acknowledge an order before the order's events arrive here. `venue.py` and
-`links.py` therefore call this after a search has failed, and then search again.
+Another gateway can acknowledge an order before the order's events arrive here. `order_queries.py`
+and `links.py` therefore call this after a search has failed, and then search again.
 """
 
 from collections.abc import Iterable

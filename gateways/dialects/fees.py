@@ -32,7 +32,7 @@ class FeeRates(NamedTuple):
 async def read_account(request: DialectRequest) -> tuple[AccountView, c.Account]:
     """Return the account in two forms. Only the first has the fee schedule. Raises: Refusal."""
     venue = request.call.venue
-    account_id = venue.account_id(request.call.asker, queries.own_account(request))
+    account_id = venue.accounts.id_of(request.call.asker, queries.own_account(request))
     view, seq = await venue.questions.ask(GetAccount(account_id), AccountView, venue.seq)
     return view, describe.account(view, venue.names, seq)
 

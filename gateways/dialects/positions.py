@@ -32,9 +32,9 @@ class PositionTracker:
         if seq in self._by_seq:
             return self._by_seq.pop(seq)
         venue = request.call.venue
-        account_id = venue.account_id(request.call.asker, queries.own_account(request))
-        account = await venue.account(account_id, seq)
-        states = await venue.orders_of(request.call.asker, account_id)
+        account_id = venue.accounts.id_of(request.call.asker, queries.own_account(request))
+        account = await venue.accounts.read(account_id, seq)
+        states = await venue.accounts.orders_of(request.call.asker, account_id)
         positions = {one.symbol: Decimal(one.qty) for one in account.positions}
         self._by_seq.clear()
         for fill in takewhile(lambda one: one.event.event_seq > seq, reversed(states.fills)):

@@ -69,10 +69,10 @@ async def find_order(request: DialectRequest, order_id: int) -> c.Order:
         return await request.perform(c.Order, "GET /v1/orders/{order_id}", {"order_id": order_id})
     except Refusal as refusal:
         if refusal.code == "NOT_FOUND":
-            async for states in venue.search(asker, order_id, reads=False):
+            async for states in venue.orders.search(asker, order_id, reads=False):
                 state = states.by_id.get(order_id)
                 if state is not None and access.may_see(venue.names, asker, state):
-                    return (await venue.describe_orders(states, [state]))[0]
+                    return (await venue.orders.describe_orders(states, [state]))[0]
         raise
 
 
@@ -82,7 +82,7 @@ async def visible_orders(request: DialectRequest, *, is_open: bool) -> list[c.Or
     Unlike `orders`, this does not require the permission to read the account.
     """
     venue, asker = request.call.venue, request.call.asker
-    states = await venue.orders_of(asker, venue.names.own_account(asker))
+    states = await venue.accounts.orders_of(asker, venue.names.own_account(asker))
     after_ns = -1 if is_open else venue.reset_ns()
 
     def is_wanted(one: OrderState) -> bool:
@@ -102,14 +102,14 @@ async def held(request: DialectRequest) -> c.Account:
 
 async def account_content(request: DialectRequest, account: str) -> AccountContent:
     """What the gateway keeps of an account's events. Raises: Refusal."""
-    channel = await request.call.venue.account_channel(request.call.asker, account)
+    channel = await request.call.venue.accounts.channel(request.call.asker, account)
     assert isinstance(channel.content, AccountContent)
     return channel.content
 
 
 async def own_states(request: DialectRequest) -> OrderStates:
     """The kept orders and fills of the login's account. Raises: Refusal."""
-    return await request.call.venue.states(request.call.asker, own_account(request))
+    return await request.call.venue.accounts.states(request.call.asker, own_account(request))
 
 
 async def content_for(request: DialectRequest, order: c.Order) -> AccountContent:

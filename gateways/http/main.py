@@ -38,7 +38,6 @@ class Gateway(ApiProcess):
         service = self.make_service(directory)
         service.shared.logins.identity.seal_keys = self._own_key.seal_keys
         service.shared.logins.identity.recent_seal_keys = self._own_key.recent_seal_keys
-        service.venue.reset_ns = partial(reset_mark.completed_ns, self.data)
         mark = partial(reset_mark.current, self.data)
         host = HostFacts(self.time_zone, self._api_secrets, mark, self.has_groups)
         return HttpServer(
@@ -47,6 +46,9 @@ class Gateway(ApiProcess):
             tls=self.certificate, hooks=self.hooks,
             secret_of=self.secret_of, host=host,
         )  # fmt: skip
+
+    def reset_ns(self) -> int:
+        return reset_mark.completed_ns(self.data)
 
     def _api_secrets(self) -> ApiSecrets | None:
         number = self.newest_api_keys()

@@ -47,14 +47,14 @@ async def _is_repeat(call: Call) -> bool:
         name = body.client_order_id or default_id(call)
     else:
         name = call.expect(c.OrderChange).client_order_id or ""
-    return bool(name) and await call.venue.is_known(call.asker, name)
+    return bool(name) and await call.venue.orders.is_known(call.asker, name)
 
 
 async def _matches_open_order(call: Call, request: c.MassCancel) -> bool:
     venue = call.venue
-    account_id = venue.account_id(call.asker, request.account, reads=False)
+    account_id = venue.accounts.id_of(call.asker, request.account, reads=False)
     instrument_id = venue.instrument_id(request.symbol)
-    states = await venue.orders_of(call.asker, account_id)
+    states = await venue.accounts.orders_of(call.asker, account_id)
     return any(
         instrument_id in {0, order.instrument_id}
         and request.side in {None, "BUY" if order.side == Side.BUY else "SELL"}
@@ -68,7 +68,7 @@ async def _open_order_ids(call: Call) -> frozenset[int]:
         is_open = order.ord_status not in {"FILLED", "CANCELED", "EXPIRED", "REJECTED"}
         return frozenset((int(order.order_id),) if is_open else ())
     link_id = id_in_path(call, "link_id")
-    async for states in call.venue.search(call.asker, link_id, reads=False):
+    async for states in call.venue.orders.search(call.asker, link_id, reads=False):
         if orders := states.of_link(link_id):
             return frozenset(order.order_id for order in orders if not order.is_over)
     return frozenset()

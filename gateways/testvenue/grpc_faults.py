@@ -14,14 +14,12 @@ from grpc import StatusCode
 from grpc.aio import ServicerContext
 
 from oms.gateways.api.calls import Route
-from oms.gateways.api.problems import CODES, Refusal
-from oms.gateways.api.service import ApiService
+from oms.gateways.api.problems import Refusal
 from oms.gateways.grpc.hooks import GrpcHooks, StreamOutlet
 from oms.gateways.testvenue.api_faults import INJECTED, with_faults
+from oms.gateways.testvenue.api_hooks import ApiFaultHooks
 from oms.gateways.testvenue.faults import FaultInjector, SessionOf
-from oms.gateways.testvenue.hooks import FaultHooks
 from oms.gateways.testvenue.missing_close import MissingClose
-from oms.gateways.testvenue.symbol_advice import add_symbol_advice
 from oms.messages.commands import OrderCommand
 from oms.testvenue.faults.kinds import FAULTS, REASONS, FaultRequest, waits_for
 from oms.testvenue.faults.queue import FaultConnection
@@ -31,15 +29,8 @@ from oms.testvenue.faults.responses import Passed
 _CLOSED: Final = "injected fault; the connection was closed"
 
 
-class GrpcFaultHooks(FaultHooks, GrpcHooks):
+class GrpcFaultHooks(ApiFaultHooks, GrpcHooks):
     """Attaches fault injection to a gRPC gateway."""
-
-    reasons = CODES
-
-    def use_api(self, service: ApiService) -> None:
-        add_symbol_advice(service.venue)
-        if self._is_paper:
-            service.venue.checks.never_closes = self._close.never_closes
 
     def wrap_route(self, route: Route) -> Route:
         return with_faults(route, self._injector)

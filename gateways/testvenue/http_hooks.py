@@ -10,41 +10,44 @@ from starlette.types import Receive, Scope, Send
 from oms.datadir import control_on_demand, paper_mark
 from oms.datadir.drill_mark import MarkReader
 from oms.gateways.api.calls import Route
-from oms.gateways.api.problems import CODES, Refusal
+from oms.gateways.api.problems import Refusal
 from oms.gateways.api.service import ApiService
+from oms.gateways.api.venue_facts import Simulation
 from oms.gateways.dialects.table import Dialect
 from oms.gateways.http.endpoint import login_of
 from oms.gateways.http.hooks import DemoControl, HttpHooks
 from oms.gateways.http.protocol import LatestRequest
+from oms.gateways.testvenue.api_hooks import ApiFaultHooks
 from oms.gateways.testvenue.connection_faults import ConnectionFaults
 from oms.gateways.testvenue.control_client import ControlClient
 from oms.gateways.testvenue.control_routes import ControlRoutes
-from oms.gateways.testvenue.hooks import FaultHooks
 from oms.gateways.testvenue.midnight_hold import MidnightHold
 from oms.gateways.testvenue.request_faults import RequestFaults
-from oms.gateways.testvenue.symbol_advice import add_symbol_advice
 from oms.testvenue.controls import NULL, SOCKET, Request
 from oms.timetable import paper_days
 
 DEMO_TIMEOUT_S: Final = 2.0
 
 
-class HttpFaultHooks(FaultHooks, HttpHooks):
+class HttpFaultHooks(ApiFaultHooks, HttpHooks):
     """A venue on several hosts has faults, but no control process."""
 
-    reasons = CODES
+    def simulation(self) -> Simulation:
+        facts, drill = super().simulation(), MarkReader(self._data).read
+        return facts._replace(
+            drill=drill,
+            paper=paper_mark.read(self._data),
+            # A drill prints a remedy of its own.
+            symbol_advice=lambda: facts.symbol_advice() if drill() is None else "",
+        )
 
     def use_api(self, service: ApiService) -> None:
         self._shared = service.shared
         self._connections = ConnectionFaults(self._injector, service.shared, service.streams)
         self._requests = RequestFaults(self._injector, service.shared)
-        add_symbol_advice(service.venue)
-        paper = service.venue.paper = paper_mark.read(self._data)
-        if self._is_paper:
-            service.venue.checks.never_closes = self._close.never_closes
+        paper = service.venue.paper
         is_scheduled = partial(paper_days.is_followed, self._data)
         self._hold = MidnightHold(service.venue, paper.symbols, is_scheduled) if paper else None
-        service.venue.drill = MarkReader(self._data).read
         self._controls: ControlClient | None = None
         if control_on_demand.is_offered(self._data):
             start = partial(control_on_demand.start, self._data)

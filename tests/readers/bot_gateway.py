@@ -139,7 +139,7 @@ class BotGateway:
     async def order_id_of(self, name):
         """The venue's ID of carol's order with this client order ID, or 0."""
         with contextlib.suppress(Refusal):
-            order = await self._gateway.venue.order_by_name(self._gateway.asker, name)
+            order = await self._gateway.venue.orders.by_name(self._gateway.asker, name)
             return int(order.order_id)
         return 0
 

@@ -83,7 +83,7 @@ class RestReader:
             for path in ("orders", "executions"):
                 found[path, account] = await self._get(path, {}, account=account, limit=1_000)
             found["account", account] = await self._get("accounts/{account}", {"account": account})
-            channel = await self._venue.account_channel(self._gateway.asker, account)
+            channel = await self._venue.accounts.channel(self._gateway.asker, account)
             found["stream position", account] = channel.seq
             orders = found["orders", account]["orders"]
             for link_id in filter(None, dict.fromkeys(one.get("link_id") for one in orders)):
@@ -126,7 +126,7 @@ class RestReader:
     async def _send(self, line):
         venue, asker, said = self._venue, self._gateway.asker, line.split()
         if said[1] == "repeats":
-            order = await venue.order_by_name(asker, said[2])
+            order = await venue.orders.by_name(asker, said[2])
             fields = {name: getattr(order, name) for name in ("order_qty", "price")}
             change = self.carry_request(contract.OrderChange, fields | {"client_order_id": said[4]})
             await self._repeat(order, change)
@@ -141,25 +141,25 @@ class RestReader:
         request, name = named.request, named.client_order_id.decode()
         if isinstance(request, c.NewOrder):
             entry = self.carry_request(contract.OrderEntry, self._entry_fields(request))
-            await venue.enter(asker, entry, name)
+            await venue.order_commands.enter(asker, entry, name)
             return
         if named.meant.order_id:
-            order = await venue.order(asker, named.meant.order_id)
+            order = await venue.orders.by_id(asker, named.meant.order_id)
         else:
-            order = await venue.order_by_name(asker, named.meant.client_order_id.decode())
+            order = await venue.orders.by_name(asker, named.meant.client_order_id.decode())
         if isinstance(request, c.CancelOrder):
-            await venue.cancel(asker, order, contract.ENTER_WITHIN_MS)
+            await venue.order_commands.cancel(asker, order, contract.ENTER_WITHIN_MS)
             return
         fields = self._amounts(request, world.instrument_id(order.symbol))
         change = self.carry_request(contract.OrderChange, fields | {"client_order_id": name})
-        await venue.change(asker, order, change)
+        await venue.order_commands.change(asker, order, change)
 
     async def _repeat(self, order, change):
         truth, number = self._truth, int(order.order_id)
         with own_terms.replacing(self.name, truth, number):
             start = len(truth.events)
             try:
-                await self._venue.change(self._gateway.asker, order, change)
+                await self._venue.order_commands.change(self._gateway.asker, order, change)
             except Refusal as refusal:
                 is_logged = len(truth.events) > start  # Then `replacing` judges the reason.
                 if not is_logged and not truth.has_new_steps(number):
@@ -215,13 +215,15 @@ class RestReader:
     async def _check(self):
         truth, live = self._truth, {}
         for account_id, account in ACCOUNTS.items():
-            states = await self._venue.states(self._gateway.asker, account)
+            states = await self._venue.accounts.states(self._gateway.asker, account)
             rows = [
                 state
                 for state in states.by_id.values()
                 if self._seen.get(state.order_id) != state.event_seq
             ]
-            for order in map(self.carry_answer, await self._venue.describe_orders(states, rows)):
+            for order in map(
+                self.carry_answer, await self._venue.orders.describe_orders(states, rows)
+            ):
                 number = int(order.order_id)
                 if order.ord_status in {"NEW", "PARTIALLY_FILLED"}:
                     live[number] = fields_of(order)
@@ -230,7 +232,7 @@ class RestReader:
                     self._seen[number] = int(order.seq)
                     agree(self.name, "leaves_qty of an ended order", order.leaves_qty, "0")
                 self._check_fills(order)
-            self._check_account(account_id, await self._venue.account(account_id, 0))
+            self._check_account(account_id, await self._venue.accounts.read(account_id, 0))
         truth.check_live_orders(self.name, live)
         truth.check_positions(self.name, self._filled, ACCOUNTS)
         views = [self._venue.instrument(symbol) for symbol in world.SYMBOLS]

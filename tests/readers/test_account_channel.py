@@ -43,7 +43,7 @@ class Watchers:
         counts = {number: len(texts) for number, texts in self.texts.items()}
         self.readers.play(line)
         for number, texts in self.texts.items():
-            queried = msgspec.to_builtins(self.gateway.run(self.venue.account(number, 0)))
+            queried = msgspec.to_builtins(self.gateway.run(self.venue.accounts.read(number, 0)))
             assert holdings(json.loads(texts[-1])["account"]) == holdings(queried), line
         return sum(len(texts) > counts[number] for number, texts in self.texts.items())
 

@@ -173,7 +173,7 @@ def _includes_loan(
     db: sqlite3.Connection, account_id: int, row: MovementRow, credit: Decimal
 ) -> bool:
     """Whether this is the deposit that opened the account, half of which is the loan."""
-    if (row.what, row.currency_id, row.amount_e4) != ("DEPOSIT", 1, 2 * credit * 10**_E4):
+    if (row.what, row.currency_id) != ("DEPOSIT", 1) or row.amount_e4 != 2 * credit * 10**_E4:
         return False
     return row.log_index == account_activity.first_cash_index(db, account_id)
 

@@ -37,7 +37,7 @@ def between_actions(query: _Query) -> _Query:
 async def account_view(request: DialectRequest) -> tuple[AccountView, int]:
     """The login's account, and the last event that it includes. Raises: Refusal."""
     venue = request.call.venue
-    account_id = venue.account_id(request.call.asker, queries.own_account(request))
+    account_id = venue.accounts.id_of(request.call.asker, queries.own_account(request))
     return await venue.questions.account(account_id)
 
 

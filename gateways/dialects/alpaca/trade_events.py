@@ -195,7 +195,7 @@ async def _only(message: bytes) -> AsyncIterator[bytes]:
 async def _stream_trade_events(request: DialectRequest) -> StreamedResponse:
     venue, account = request.call.venue, queries.own_account(request)
     with venue.entries.behind_subscription(venue.names.account_id(account)):
-        channel = await venue.account_channel(request.call.asker, account)
+        channel = await venue.accounts.channel(request.call.asker, account)
     span = await _read_span(request, channel)
     response = StreamedResponse(_EventSource(request, channel, span).start)
     if "since" in request.parameters and channel.seq:

@@ -96,7 +96,7 @@ async def _unused(request: DialectRequest, name: str, attempt: int) -> str:
 async def _last_users(request: DialectRequest, name: str) -> list[OrderState]:
     """The last order that got this ID without a suffix, and the last one with a suffix."""
     venue, asker = request.call.venue, request.call.asker
-    states = await venue.orders_of(asker, venue.names.own_account(asker))
+    states = await venue.accounts.orders_of(asker, venue.names.own_account(asker))
     tagged = (one for one in states.with_suffix(name) if access.may_see(venue.names, asker, one))
     found = states.named(venue.names.sharing(asker), name), next(tagged, None)
     return [one for one in found if one is not None]

@@ -28,7 +28,9 @@ async def response_fields(request: DialectRequest, order: c.Order) -> JsonObject
             "price": write_units(match.price, price_scale),
         }
         with after_change("order"):  # The maker can be one of the account's past orders.
-            states = await request.call.venue.orders_of(request.call.asker, state.account_id)
+            states = await request.call.venue.accounts.orders_of(
+                request.call.asker, state.account_id
+            )
         maker_id = maker_of(match, states)
         maker = states.by_id.get(maker_id) if maker_id else None
         shows_maker = queries.may_read(request) or (

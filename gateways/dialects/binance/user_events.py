@@ -106,7 +106,9 @@ async def _is_about_to_be_rejected(request: DialectRequest, event: c.OrderEvent)
     order, venue = event.order, request.call.venue
     if event.event != "ACCEPTED" or not order.post_only or order.link_id:
         return False
-    states = await venue.orders_of(request.call.asker, venue.names.account_id(order.account))
+    states = await venue.accounts.orders_of(
+        request.call.asker, venue.names.account_id(order.account)
+    )
     state = states.by_id.get(int(order.order_id))
     if state is None:
         return False

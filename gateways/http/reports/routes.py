@@ -177,7 +177,7 @@ def _account_id(call: Call, name: str | None, *, is_required: bool) -> int:
         name = names.accounts[names.own_account(call.asker)]
     if oversees_all(call.asker) and not names.account_id(name):
         raise wrong_field("account", f"{name!r} does not exist", code="NOT_FOUND")
-    return call.venue.account_id(call.asker, name)
+    return call.venue.accounts.id_of(call.asker, name)
 
 
 def _dates(given: dict[str, str | None]) -> tuple[int, int]:

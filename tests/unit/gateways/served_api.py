@@ -19,6 +19,7 @@ from oms.admin.genesis import ADMIN_USER_ID
 from oms.admin.operation import ApiSecrets
 from oms.gateways.api.past_days import NO_TABLES
 from oms.gateways.api.service import ApiService
+from oms.gateways.api.venue_facts import NO_SIMULATION, HostFiles, Simulation
 from oms.gateways.certificate import Certificate
 from oms.gateways.http.admin.performing import HostFacts
 from oms.gateways.http.hooks import NO_HTTP_HOOKS, HttpHooks
@@ -176,7 +177,12 @@ def open_http(venue: LinkVenue) -> None:
     )  # fmt: skip
 
 
-def make_service(venue: LinkVenue, log: io.StringIO, rates: dict[str, int] = RATES) -> ApiService:
+def make_service(
+    venue: LinkVenue,
+    log: io.StringIO,
+    rates: dict[str, int] = RATES,
+    simulation: Simulation = NO_SIMULATION,
+) -> ApiService:
     """What all gateways of the API have."""
     assert venue.link.events.directory is not None
     return ApiService(
@@ -190,6 +196,8 @@ def make_service(venue: LinkVenue, log: io.StringIO, rates: dict[str, int] = RAT
         rates=rates,
         weight_per_minute=getattr(venue, "weight_per_minute", None),
         tables=getattr(venue, "tables", NO_TABLES),
+        files=HostFiles(reset_ns=lambda: getattr(venue, "reset_ns", 0)),
+        simulation=simulation,
     )
 
 
@@ -198,10 +206,9 @@ async def serve(
     tls: Certificate | None = None, hooks: HttpHooks = NO_HTTP_HOOKS,
 ) -> HttpServer:  # fmt: skip
     """A gateway that listens."""
-    service = make_service(venue, log, rates)
+    service = make_service(venue, log, rates, hooks.simulation())
     identity = service.shared.logins.identity
     identity.seal_keys = identity.recent_seal_keys = lambda: getattr(venue, "seal_keys", ())
-    service.venue.reset_ns = lambda: getattr(venue, "reset_ns", 0)
     server = HttpServer(
         service,
         Log("h1", log),

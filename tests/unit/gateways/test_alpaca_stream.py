@@ -5,8 +5,8 @@ import json
 import websockets.asyncio.client as ws
 
 from oms.gateways.api import contract as c
+from oms.gateways.api.account_queries import AccountQueries
 from oms.gateways.api.problems import Refusal
-from oms.gateways.api.venue import Venue
 from oms.gateways.dialects.alpaca.words import WORDS
 from oms.messages.words import ORDER_EVENTS
 from tests.unit.gateways.served_api import ServedApi, play, secret_of
@@ -60,19 +60,19 @@ def test_an_account_hears_of_its_orders_once_it_has_proved_itself() -> None:
 
 def test_a_fill_is_told_as_soon_as_a_node_answers(monkeypatch) -> None:
     """Between two leaders nobody may know what the account has."""
-    account, silent = Venue.account, [Refusal("UNAVAILABLE", "no node answers")] * 2
+    account, silent = AccountQueries.read, [Refusal("UNAVAILABLE", "no node answers")] * 2
 
-    async def account_at_last(venue: Venue, account_id: int, min_seq: int) -> c.Account:
+    async def account_at_last(queries: AccountQueries, account_id: int, min_seq: int) -> c.Account:
         if silent:
             raise silent.pop()
-        return await account(venue, account_id, min_seq)
+        return await account(queries, account_id, min_seq)
 
     async def scenario(served: ServedApi) -> None:
         await with_others(served)
         async with connect(served, "stream") as stream:
             await stream.send(json.dumps({"action": "auth"} | KEY))
             await stream.send(json.dumps({"action": "listen"}))
-            monkeypatch.setattr(Venue, "account", account_at_last)
+            monkeypatch.setattr(AccountQueries, "read", account_at_last)
             await buy(served, qty="3")
             while (said := json.loads(await stream.recv())["data"]).get("event") != "fill":
                 pass

@@ -6,7 +6,7 @@ import json
 import msgspec
 import pytest
 
-from oms.gateways.api import channel_load, entries, venue
+from oms.gateways.api import channel_load, entries, order_queries
 from oms.gateways.api.problems import Refusal
 from oms.gateways.api.questions import Questions
 from oms.gateways.api.repeats import REPEATED_WITHIN_S
@@ -168,7 +168,7 @@ def test_an_order_does_not_overtake_a_request_for_server_sent_events(nodes):
 
 
 def test_a_role_with_many_accounts_finds_a_new_order_during_a_load(nodes, monkeypatch):
-    monkeypatch.setattr(venue, "SEARCHED_ACCOUNTS_MAX", 2)
+    monkeypatch.setattr(order_queries, "SEARCHED_ACCOUNTS_MAX", 2)
 
     async def scenario(api):
         add_users(api.venue)

@@ -118,9 +118,9 @@ def test_a_gateway_that_starts_without_a_leader_serves_no_read():
         venue.start()
         service = make_service(venue, io.StringIO())
         with pytest.raises(Refusal, match="has not caught up with a leader"):
-            await service.venue.account(1, 0)
+            await service.venue.accounts.read(1, 0)
         venue.elect("n2")
-        reading = asyncio.ensure_future(service.venue.account(1, 0))
+        reading = asyncio.ensure_future(service.venue.accounts.read(1, 0))
         await asyncio.sleep(0)
         venue.run()
         assert int((await reading).seq) == venue.engine.event_seq

@@ -3,7 +3,7 @@
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from oms.gateways.api import venue
+from oms.gateways.api import order_queries
 from oms.link.directory import NOBODY, DirectoryIndex
 from oms.messages import admin_commands as ac
 from oms.messages.enums import CredentialKind, Protocol
@@ -122,7 +122,7 @@ def test_an_auditor_sees_an_old_order_which_its_owner_can_still_change() -> None
 
 
 def test_a_role_can_list_more_accounts_than_a_search_loads(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(venue, "SEARCHED_ACCOUNTS_MAX", 2)
+    monkeypatch.setattr(order_queries, "SEARCHED_ACCOUNTS_MAX", 2)
 
     async def scenario(api: ServedApi) -> None:
         add_users(api.venue)

@@ -83,7 +83,7 @@ class SharedAccount:
 
     async def enter(self, user, name, **terms):
         entry = c.OrderEntry(**table.BUY | table.ACCOUNT | terms)
-        order, _ = await self.venue.enter(self.venue.names.asker(user), entry, name)
+        order, _ = await self.venue.order_commands.enter(self.venue.names.asker(user), entry, name)
         return order.order_id
 
     async def other_order(self):
@@ -96,7 +96,9 @@ class SharedAccount:
         return (await links.enter(self.venue, asker, link_members.of_link(request)))[0].link_id
 
     async def cancel_all(self):
-        await self.venue.cancel_all(self.venue.names.asker("U1"), c.MassCancel(account="A2"), 5000)
+        await self.venue.order_commands.cancel_all(
+            self.venue.names.asker("U1"), c.MassCancel(account="A2"), 5000
+        )
 
     async def trade(self):
         await self.enter("U1", f"private-{next(self._ids)}", price="100")

@@ -9,7 +9,7 @@ from typer.testing import CliRunner
 
 from oms.cli.main import app
 from oms.errors import StorageError
-from oms.gateways.api.past_days import PastDays
+from oms.gateways.api.past_days import PastDays, Writer
 from oms.gateways.api.problems import Refusal
 from oms.history import sqlite_library
 from oms.history.store import FILE, Store
@@ -52,9 +52,8 @@ def test_a_command_names_both_versions(
 
 
 def test_a_gateway_names_both_versions_and_starts_no_writer(database: Path) -> None:
-    days = PastDays(database)
-    days.is_on_demand = lambda: True
-    days.start_writer = lambda: pytest.fail("the writer was started")
+    writer = Writer(start=lambda: pytest.fail("the writer was started"), is_on_demand=lambda: True)
+    days = PastDays(database, writer=writer)
     assert days.is_offered == database.exists()
     with pytest.raises(Refusal, match=BOTH_VERSIONS):
         asyncio.run(days.minutes(20260302, 1))
