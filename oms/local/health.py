@@ -18,6 +18,7 @@ from oms.local.health_finding import Finding
 from oms.local.health_orders import NO_GATEWAY, leader_obstacles
 from oms.local.health_redundancy import loss_findings
 from oms.messages.link import Status
+from oms.runtime.release import installed_version
 
 FENCED: Final = "fenced"
 ROOM_LOW: Final = "low"
@@ -127,6 +128,8 @@ def judge(
     single status cannot show. With `is_for_restart`, clocks, disks and CPU are only remarks.
     `order_gateways`: all of the venue's. `unreached`: the finding that none reaches the leader.
     """
+    if is_for_restart:
+        statuses = {name: item and _without_old_fetch(item) for name, item in statuses.items()}
     answering = {node_id: item for node_id, item in statuses.items() if item is not None}
     leader = leader_of(answering.values())
     right = _right_digest(digests, None if leader is None else leader.node_id)
@@ -310,6 +313,17 @@ def is_any_node_accepting(statuses: Collection[Status | None]) -> bool:
     """Whether a leader can commit orders. `statuses` has an item for every node."""
     leader = leader_of(statuses)
     return leader is not None and not any(leader_obstacles(leader, statuses))
+
+
+def _without_old_fetch(status: Status) -> Status:
+    """Hide a fetch of archived days by a node that does not run the installed release.
+
+    The node may be unable to start the installed fetching program, so that a restart would wait for
+    it forever. The fetch resumes after the node's restart.
+    """
+    if status.is_fetching_archive and status.release not in {"", installed_version()}:
+        return msgspec.structs.replace(status, is_fetching_archive=False)
+    return status
 
 
 def _has_other_state(node: NodeHealth) -> bool:

@@ -10,6 +10,7 @@ from oms.local.health_clocks import nodes_to_accept, own_clock_remarks
 from oms.local.health_disks import judge_disks
 from oms.local.health_redundancy import gateway_findings, link_findings, stall_findings
 from oms.messages.link import AnnounceGateway, Gateways, LostEntries, Status, SyncTime
+from oms.runtime.release import installed_version
 
 SECOND_NS = 1_000_000_000
 DAY_NS = 86_400 * SECOND_NS
@@ -178,3 +179,12 @@ def test_damaged_events_degrade_the_venue_but_allow_the_restart_that_repairs_the
     assert found.reasons == ["n2: its event log is damaged at event 1,281"]
     assert hint(found).startswith("check the disk of n2")
     assert look(damaged, is_for_restart=True).verdict is Verdict.HEALTHY
+
+
+@pytest.mark.parametrize(
+    ("release", "expected"), [("0.39.0", Verdict.HEALTHY), (installed_version(), Verdict.DEGRADED)]
+)
+def test_a_restart_does_not_wait_for_the_archive_of_another_releases_node(release, expected):
+    statuses = cluster(n2={"is_fetching_archive": True, "release": release})
+    assert look(statuses, is_for_restart=True).verdict is expected
+    assert look(statuses).verdict is Verdict.DEGRADED
