@@ -67,7 +67,8 @@ docs: tools ## Check the manual's links, and build it as a site in build/site
 	$(BIN)/sphinx-build --quiet --fail-on-warning --fresh-env --conf-dir docs . build/site
 	@echo "Open build/site/docs/index.html in a browser."
 
-reference: tools ## Regenerate the pages in docs/reference from the source
+reference: tools ## Regenerate the fields of the limits, and the pages in docs/reference
+	$(PY) -m scripts.reference.limit_fields
 	$(PY) -m scripts.reference
 
 lock: tools ## Write the installed versions to requirements.lock

@@ -1,7 +1,8 @@
 """Describes the API for programs (OpenAPI 3.1), from the table of routes.
 
 Called by `pages.py` for `/openapi.json`. Requests are validated against the same types. The
-descriptions of fields and parameters are in `gateways/api/descriptions.toml`.
+descriptions of fields and parameters are in `gateways/api/descriptions.toml`, except for those
+of the limits, which are in `oms/messages/limits/table.py`.
 """
 
 import json
@@ -16,6 +17,8 @@ from oms.gateways.api.contract import Link, LinkedOrder, Order, Problem
 from oms.gateways.api.problems import CODES, REFUSED
 from oms.gateways.http.openapi_types import Json, add_formats, query_schema
 from oms.messages.enums import Entitlement
+from oms.messages.limits.row import Unit
+from oms.messages.limits.table import LIMITS
 from oms.runtime.release import installed_version
 
 _REF: Final = "#/components/schemas/{name}"
@@ -33,6 +36,7 @@ _BASES: Final = {  # A schema shares the descriptions of its bases.
     "AccountLimits": ("SessionLimits", "RiskLimits"),
 }
 _REJECTED: Final = "The venue rejected the request. The field `code` contains the reject reason."
+_IN_SMALLEST_UNITS: Final = " The limit counts each instrument's smallest unit before all splits."
 # Both are read at the start, because an upgrade can replace the files while the gateway runs.
 _DESCRIPTIONS: Final = (resources.files("oms.gateways.api") / "descriptions.toml").read_bytes()
 _VERSION: Final = installed_version()
@@ -48,7 +52,14 @@ class Descriptions(msgspec.Struct, forbid_unknown_fields=True):
 
 
 def descriptions() -> Descriptions:
-    return msgspec.toml.decode(_DESCRIPTIONS, type=Descriptions)
+    texts = msgspec.toml.decode(_DESCRIPTIONS, type=Descriptions)
+    for row in LIMITS:
+        if row.unit is not Unit.BAN:  # The response names a ban by what it allows.
+            schema = "SessionLimits" if row.is_of_sessions else "RiskLimits"
+            texts.schemas.setdefault(schema, {})[row.key] = row.description + (
+                _IN_SMALLEST_UNITS if row.unit is Unit.QUANTITY else ""
+            )
+    return texts
 
 
 def describe(routes: tuple[Route, ...]) -> Json:

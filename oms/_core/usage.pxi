@@ -2,7 +2,6 @@
 
 from oms._core.checks.stop_terms cimport stops_in, trailing_in
 from oms._core.state.key_table cimport recent_keys
-from oms._core.state.limits cimport Limits
 from oms._core.state.order_names cimport is_name_counted, is_name_over
 from oms._core.state.state cimport date_of_names, ring_of, size_of_table
 from oms._core.state.trades cimport first_trade

@@ -31,8 +31,6 @@ from oms._core.state.directory cimport Instrument, User, reference_of
 from oms._core.state.earlier_scales cimport EarlierScales
 from oms._core.state.identities cimport CREDENTIALS, Credential, SessionTerms, credential_at
 from oms._core.state.ledger cimport Account, Position
-from oms._core.state.limits cimport Limits
-from oms._core.state.officer_values cimport DAY_SHIFT
 from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport State, grant_of, keyed_count
 from oms._core.state.state_parts cimport TickTable, TradeRecord
@@ -255,18 +253,20 @@ cdef object _session_view(State* state, uint32_t session_id):
 
 
 cdef object _limits_view(const Limits* limits, uint64_t by_officer=0):
-    return LimitsView(
-        own=limits.own,
-        short_sale=limits.short_sale,
-        max_open_orders=limits.max_open_orders,
-        max_exposure=limits.max_exposure,
-        duplicate_window_ns=limits.duplicate_window_ns,
-        order_rate=limits.order_rate,
-        cancel_reserve=limits.cancel_reserve,
-        rate_window_ns=limits.rate_window_ns,
-        by_officer=by_officer & LIMITS_OF_ACCOUNTS,
-        short_collateral=limits.short_collateral != 0,
-    )
+    cdef int64_t values[LIMIT_VALUES]
+    cdef uint32_t place
+    cdef list fields = [
+        limits.own, limits.short_sale, limits.max_open_orders, limits.max_exposure,
+        limits.duplicate_window_ns, limits.order_rate, limits.cancel_reserve, limits.rate_window_ns,
+        by_officer & LIMITS_OF_ACCOUNTS, limits.short_collateral != 0,
+    ]
+    values_from_limits(values, limits)
+    for place in range(<uint32_t>AT_APPENDED, <uint32_t>LIMIT_VALUES):
+        if bit_of_value(place) & LIMITS_OF_SWITCHES:
+            fields.append(values[place] != 0)
+        else:
+            fields.append(values[place])
+    return LimitsView(*fields)
 
 
 cdef object _day_limits_view(const State* state, uint32_t account_id):

@@ -120,9 +120,9 @@ class Administrator(Performer):
             cash: The initial cash, in the venue's first currency.
             shares: The initial number of shares by symbol. Their cost is the last price, or else
                 the reference price.
-            short_limit: The maximum short position in each instrument (0: no short position), in
-                shares. If an instrument has fractional quantities, the limit counts its smallest
-                unit instead.
+            short_limit: The maximum short position in each instrument. 0 allows no short position.
+                The limit counts shares, or the smallest unit of an instrument that has fractional
+                quantities.
             short_collateral: Whether a short sale uses buying power, and its proceeds stay
                 reserved. It cannot change while the account has open orders.
             password: The user's password, with at least 8 characters (default: a generated one).
@@ -184,14 +184,14 @@ class Administrator(Performer):
             account: The account's name, up to 4 characters. OUCH sends it as the firm.
             participant: The name or number of the participant that owns the account.
             cash: The initial cash, in the venue's first currency.
-            max_order_qty: The maximum quantity of one order, in shares. If an instrument has
-                fractional quantities, the limit counts its smallest unit instead.
-            max_order_value: The maximum value of one order, in currency units.
-            long_limit: The maximum long position in each instrument, in shares. If an instrument
-                has fractional quantities, the limit counts its smallest unit instead.
-            short_limit: The maximum short position in each instrument (0: no short position), in
-                shares. If an instrument has fractional quantities, the limit counts its smallest
-                unit instead.
+            max_order_qty: The maximum quantity of one order. The limit counts shares, or the
+                smallest unit of an instrument that has fractional quantities.
+            max_order_value: The maximum value of one order.
+            long_limit: The maximum long position in each instrument. The limit counts shares, or
+                the smallest unit of an instrument that has fractional quantities.
+            short_limit: The maximum short position in each instrument. 0 allows no short position.
+                The limit counts shares, or the smallest unit of an instrument that has fractional
+                quantities.
             short_collateral: Whether a short sale uses buying power, and its proceeds stay
                 reserved. It cannot change while the account has open orders.
             name: A name of up to 32 characters, for FIX and administration (default: none).
@@ -731,14 +731,14 @@ class Administrator(Performer):
 
         Args:
             account: The account's code or name.
-            max_order_qty: The maximum quantity of one order, in shares. If an instrument has
-                fractional quantities, the limit counts its smallest unit instead.
-            max_order_value: The maximum value of one order, in currency units.
-            long_limit: The maximum long position in each instrument, in shares. If an instrument
-                has fractional quantities, the limit counts its smallest unit instead.
-            short_limit: The maximum short position in each instrument (0: no short position), in
-                shares. If an instrument has fractional quantities, the limit counts its smallest
-                unit instead.
+            max_order_qty: The maximum quantity of one order. The limit counts shares, or the
+                smallest unit of an instrument that has fractional quantities.
+            max_order_value: The maximum value of one order.
+            long_limit: The maximum long position in each instrument. The limit counts shares, or
+                the smallest unit of an instrument that has fractional quantities.
+            short_limit: The maximum short position in each instrument. 0 allows no short position.
+                The limit counts shares, or the smallest unit of an instrument that has fractional
+                quantities.
 
         Returns:
             The `Result`.
@@ -779,39 +779,40 @@ class Administrator(Performer):
         """Set rate limits, daily limits and other risk limits.
 
         Specify either account or user. Sessions only have order_rate, with its reserve and window,
-        and max_open_orders. Omitted limits keep their values. An account that reaches a daily limit
-        can only reduce its positions.
+        and max_open_orders. Omitted limits keep their values. A new rate limit has a window of
+        1,000 ms and no reserve. An account that reaches a daily limit can only reduce its
+        positions.
 
         The equivalent command is `oms admin set-risk`.
 
         Args:
-            max_order_qty: The maximum quantity of one order, in shares. If an instrument has
-                fractional quantities, the limit counts its smallest unit instead.
-            max_order_value: The maximum value of one order, in currency units.
-            long_limit: The maximum long position in each instrument, in shares. If an instrument
-                has fractional quantities, the limit counts its smallest unit instead.
-            short_limit: The maximum short position in each instrument (0: no short position), in
-                shares. If an instrument has fractional quantities, the limit counts its smallest
-                unit instead.
+            max_order_qty: The maximum quantity of one order. The limit counts shares, or the
+                smallest unit of an instrument that has fractional quantities.
+            max_order_value: The maximum value of one order.
+            long_limit: The maximum long position in each instrument. The limit counts shares, or
+                the smallest unit of an instrument that has fractional quantities.
+            short_limit: The maximum short position in each instrument. 0 allows no short position.
+                The limit counts shares, or the smallest unit of an instrument that has fractional
+                quantities.
             account: The account to change, or `default` for the defaults of all accounts.
             user: The user whose sessions to change, or `default` for the defaults of all sessions.
-            max_open_orders: The maximum number of open orders (0: no limit).
-            max_exposure: The maximum total value of open orders, in the venue's first currency (0:
-                no limit).
-            order_rate: The rate limit, in requests per rate window (0: no limit).
-            cancel_reserve: How many requests of the rate limit are reserved for cancels (new rate
-                limit: 0). The cancel of an open order is accepted even without a reserve.
-            rate_window_ms: The length of the rate window in milliseconds (new rate limit: 1000).
-            duplicate_window_ms: Reject an order that repeats another within this many milliseconds
-                (0: no check).
-            short_sale: Whether short sales are allowed.
+            max_open_orders: The maximum number of open orders. 0 means no limit.
+            max_exposure: The maximum total value of open orders, in the venue's first currency. 0
+                means no limit.
+            order_rate: The rate limit, in requests per rate window. 0 means no limit.
+            cancel_reserve: How many requests of the rate limit are reserved for cancels. The cancel
+                of an open order is accepted even without a reserve.
+            rate_window_ms: The length of the rate window, in milliseconds.
+            duplicate_window_ms: An order that repeats another within this many milliseconds is
+                rejected. 0 means no limit.
+            short_sale: Whether short sales are allowed, within the account's short position limit.
             short_collateral: Whether a short sale uses buying power, and its proceeds stay
                 reserved. It cannot change while the account has open orders.
-            max_day_loss: The daily limit on realized loss plus fees, in the venue's first currency
-                (0: no limit).
-            max_day_value: The daily limit on the value of all fills, in the venue's first currency
-                (0: no limit).
-            max_day_fills: The daily limit on the number of fills (0: no limit).
+            max_day_loss: The daily limit on realized loss plus fees, in the venue's first currency.
+                0 means no limit.
+            max_day_value: The daily limit on the value of all fills, in the venue's first currency.
+                0 means no limit.
+            max_day_fills: The daily limit on the number of fills. 0 means no limit.
             day_loss_from_close: Whether the daily loss is measured from the previous close, and not
                 from the cost of the shares.
             follow: Reset these limits to the venue's defaults, for example order-rate,max-exposure.

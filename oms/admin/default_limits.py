@@ -8,15 +8,10 @@ from oms.admin.fields import I64_MAX
 from oms.config import AccountConfig, AccountLimitsConfig
 from oms.messages import views
 from oms.messages.decimals import to_money
-from oms.messages.enums import RiskField
+from oms.messages.limits import table
 
 # These are the size and position limits, in the order of `Directory.default_limits`.
-SIZES: Final = {
-    "max_order_qty": RiskField.MAX_ORDER_QTY,
-    "max_order_value": RiskField.MAX_ORDER_VALUE,
-    "long_limit": RiskField.LONG_LIMIT,
-    "short_limit": RiskField.SHORT_LIMIT,
-}
+SIZES: Final = {row.name: row.bit for row in table.IN_ACCOUNT}
 ALL_SIZES: Final = sum(SIZES.values())
 UNSET_SIZES: Final = dict(zip(SIZES, (I64_MAX, I64_MAX, I64_MAX, 0), strict=True))
 

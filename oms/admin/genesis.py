@@ -26,6 +26,7 @@ from oms.admin.limits_and_fees import (
     default_limits,
     fee_schedules,
     followed_sizes,
+    own_limits,
     self_trades,
     short_collateral,
 )
@@ -287,6 +288,7 @@ def _commands_after_genesis(config: VenueConfig, now_ns: int, hashed: Hashed) ->
         *deposits(config, account_ids, currencies, instruments),
         *default_limits(config.risk),
         *followed_sizes(config.accounts, account_ids),
+        *own_limits(config.accounts, account_ids),
         *day_limits(config, account_ids),
         *short_collateral(config, account_ids),
         *self_trades(config.accounts, account_ids),

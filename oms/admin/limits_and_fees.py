@@ -3,10 +3,9 @@
 from collections.abc import Iterable
 from typing import Final, Protocol
 
-import msgspec
-
-from oms.admin.default_limits import ALL_SIZES, SIZES, configured_sizes
+from oms.admin.default_limits import SIZES
 from oms.admin.instruments import UNSIGNED
+from oms.admin.limit_values import by_name, stored_values
 from oms.bounds import FEE_RATE_MAX, FEE_SCHEDULES_MAX, LIMIT_WINDOW_MAX_NS, ORDER_RATE_MAX
 from oms.config import (
     AccountConfig,
@@ -18,8 +17,10 @@ from oms.config import (
 )
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
-from oms.messages.decimals import quantity_text, to_money, to_rate
-from oms.messages.enums import DayLimit, DaySetting, RiskField, RiskScope, SelfTrade, ShortSale
+from oms.messages.decimals import fixed_text, quantity_text, to_money, to_rate
+from oms.messages.enums import RiskField, RiskScope, SelfTrade
+from oms.messages.limits import table
+from oms.messages.limits.row import Limit, Unit, mask_of
 
 SELF_TRADE_MODES: Final = {  # by name in a configuration; 0: accounts trade with themselves
     "none": 0,
@@ -28,7 +29,8 @@ SELF_TRADE_MODES: Final = {  # by name in a configuration; 0: accounts trade wit
     "both": SelfTrade.CANCEL_BOTH,
     "decrement": SelfTrade.DECREMENT,
 }
-_MS_NS: Final = 1_000_000
+# A reset recognizes `short_collateral` by its own command (oms/testvenue/reset_collateral.py).
+_DEFAULTS: Final = tuple(row for row in table.OF_SET_RISK if row.name != "short_collateral")
 
 
 class Counted(Protocol):
@@ -110,38 +112,27 @@ def self_trades(accounts: list[AccountConfig], account_ids: dict[str, int]) -> l
 
 def default_limits(risk: RiskConfig) -> list[c.Command]:
     """SET_RISK for the defaults of accounts, and for those of sessions if there are any."""
-    accounts, sessions = risk.accounts, risk.sessions
-    of_accounts = ac.SetRisk(
-        *UNSIGNED,
-        RiskScope.ACCOUNT,
-        0,
-        RiskField.ORDER_RATE
-        | RiskField.OPEN_ORDERS
-        | RiskField.DUPLICATES
-        | RiskField.EXPOSURE
-        | RiskField.SHORT_SALE,
-        short_sale=ShortSale.ALLOWED if accounts.short_sale else ShortSale.FORBIDDEN,
-        duplicate_window_ns=accounts.duplicate_window_ms * _MS_NS,
-        max_exposure=to_money(accounts.max_exposure, "risk.accounts, max_exposure"),
-        **_order_rate(accounts, "risk.accounts"),
-    )
-    of_sessions = ac.SetRisk(
-        *UNSIGNED,
-        RiskScope.SESSION,
-        0,
-        RiskField.ORDER_RATE | RiskField.OPEN_ORDERS,
-        **_order_rate(sessions, "risk.sessions"),
-    )
-    if of_accounts.duplicate_window_ns > LIMIT_WINDOW_MAX_NS:
-        raise ValueError("risk.accounts: duplicate_window_ms must be at most one hour")
-    made: list[c.Command] = [
-        msgspec.structs.replace(
-            of_accounts, fields=of_accounts.fields | ALL_SIZES, **configured_sizes(accounts)
-        )
-    ]
-    if sessions != SessionLimitsConfig():
-        made.append(of_sessions)
+    # An appended limit that is off is left out, so that older rule versions accept the command.
+    of_accounts = {
+        row: value
+        for row, value in _configured(risk.accounts, _DEFAULTS, "risk.accounts").items()
+        if value or row not in table.APPENDED
+    }
+    made: list[c.Command] = [_set_risk(RiskScope.ACCOUNT, 0, of_accounts)]
+    if risk.sessions != SessionLimitsConfig():
+        of_sessions = _configured(risk.sessions, table.OF_SESSIONS, "risk.sessions")
+        made.append(_set_risk(RiskScope.SESSION, 0, of_sessions))
     return made
+
+
+def own_limits(accounts: list[AccountConfig], account_ids: dict[str, int]) -> list[c.Command]:
+    """SET_RISK for each account that has its own value of an appended limit."""
+    rows = [row for row in table.APPENDED if row.is_account_key]
+    return [
+        _set_risk(RiskScope.ACCOUNT, account_ids[account.firm], values)
+        for account in accounts
+        if (values := _configured(account, rows, f"account {account.firm}"))
+    ]
 
 
 def followed_sizes(accounts: list[AccountConfig], account_ids: dict[str, int]) -> list[c.Command]:
@@ -174,8 +165,8 @@ def set_collateral(account_id: int, *, is_on: bool) -> ac.SetRisk:
 def day_limits(config: VenueConfig, account_ids: dict[str, int]) -> list[c.Command]:
     """SET_DAY_LIMITS for the defaults that are set, and for each account with its own limits."""
     defaults = _day_limits(config.risk.accounts, 0, "risk.accounts")
-    has_defaults = defaults.max_day_loss or defaults.max_day_value or defaults.max_day_fills
-    made: list[c.Command] = [defaults] if has_defaults or defaults.day_loss_from_close else []
+    has_defaults = any(getattr(defaults, row.name) for row in table.IN_DAY)
+    made: list[c.Command] = [defaults] if has_defaults else []
     for account in config.accounts:
         own = _day_limits(account, account_ids[account.firm], f"account {account.firm}")
         if own.fields:
@@ -186,40 +177,38 @@ def day_limits(config: VenueConfig, account_ids: dict[str, int]) -> list[c.Comma
 def _day_limits(
     limits: AccountConfig | AccountLimitsConfig, account_id: int, what: str
 ) -> ac.SetDayLimits:
-    loss, value, fills = given = limits.max_day_loss, limits.max_day_value, limits.max_day_fills
-    fields: int = sum(bit for bit, limit in zip(DayLimit, given, strict=True) if limit is not None)
-    if limits.day_loss_from_close is not None:
-        fields += DaySetting.LOSS_FROM_CLOSE
-    return ac.SetDayLimits(
-        *UNSIGNED,
-        account_id,
-        fields=fields,
-        max_day_loss=0 if loss is None else to_money(loss, f"{what}, max_day_loss"),
-        max_day_value=0 if value is None else to_money(value, f"{what}, max_day_value"),
-        max_day_fills=fills or 0,
-        day_loss_from_close=int(limits.day_loss_from_close or 0),
-    )
+    values = _configured(limits, table.IN_DAY, what)
+    return ac.SetDayLimits(*UNSIGNED, account_id, mask_of(values), **by_name(values))
 
 
-def _order_rate(limits: SessionLimitsConfig, what: str) -> dict[str, int]:
-    """The fields of SET_RISK for the order rate and open orders. Raises: ValueError."""
-    window_ns = limits.rate_window_ms * _MS_NS
-    if limits.order_rate == 0 and limits.cancel_reserve == 0:
-        return {"max_open_orders": limits.max_open_orders}
-    if (
-        limits.cancel_reserve >= limits.order_rate
-        or limits.order_rate > ORDER_RATE_MAX
-        or window_ns > LIMIT_WINDOW_MAX_NS
-    ):
+def _set_risk(scope: RiskScope, scope_id: int, values: dict[Limit, int]) -> ac.SetRisk:
+    return ac.SetRisk(*UNSIGNED, scope, scope_id, mask_of(values), **by_name(values))
+
+
+def _configured(
+    limits: AccountConfig | SessionLimitsConfig, rows: Iterable[Limit], what: str
+) -> dict[Limit, int]:
+    """The values that a table of the configuration has for these rows. Raises: ValueError."""
+    values = stored_values(limits, rows, lambda text, key: to_money(text, f"{what}, {key}"))
+    if table.OF_RATE[0] in values:
+        rate = _order_rate(*(values[row] for row in table.OF_RATE), what=what)
+        values |= zip(table.OF_RATE, rate, strict=True)
+    for row, value in values.items():
+        if value > row.highest:
+            most = "one hour" if row.unit is Unit.DURATION else fixed_text(row.highest, row.digits)
+            raise ValueError(f"{what}: {row.key} must be at most {most}")
+    return values
+
+
+def _order_rate(rate: int, reserve: int, window_ns: int, *, what: str) -> tuple[int, int, int]:
+    """The three values of SET_RISK for the order rate. Raises: ValueError."""
+    if rate == 0 and reserve == 0:
+        return 0, 0, 0
+    if reserve >= rate or rate > ORDER_RATE_MAX or window_ns > LIMIT_WINDOW_MAX_NS:
         msg = (
             f"{what}: cancel_reserve must be below order_rate, order_rate must be at most"
             f" {ORDER_RATE_MAX:,},"
         )
         msg += " and rate_window_ms must be at most one hour"
         raise ValueError(msg)
-    return {
-        "max_open_orders": limits.max_open_orders,
-        "order_rate": limits.order_rate,
-        "cancel_reserve": limits.cancel_reserve,
-        "rate_window_ns": window_ns,
-    }
+    return rate, reserve, window_ns

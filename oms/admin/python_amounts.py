@@ -20,15 +20,15 @@ from oms.client.prices import PriceUnits, with_scale
 from oms.client.quantities import QuantityUnits, UnitsText
 from oms.client.unit_errors import computed_money_error, integer_money_error, limit_error
 from oms.messages import views
+from oms.messages.limits.row import Unit
+from oms.messages.limits.table import LIMITS
 
 # The function returns the instruments that have fractional quantities, by symbol.
 ReadFractional = Callable[[], Mapping[str, views.InstrumentView]]
 _PRICES: Final = ("price", "reference_price", "tick_size")
 _QUANTITIES: Final = ("quantity", "lot_size")
-_MONEY: Final = (
-    "amount", "cash", "cost", "max_day_loss", "max_day_value", "max_exposure", "max_order_value",
-)  # fmt: skip
-_QUANTITY_LIMITS: Final = ("max_order_qty", "long_limit", "short_limit")
+_MONEY: Final = ("amount", "cash", "cost", *(row.key for row in LIMITS if row.unit is Unit.MONEY))
+_QUANTITY_LIMITS: Final = tuple(row.key for row in LIMITS if row.unit is Unit.QUANTITY)
 
 
 def read_amounts(values: Mapping[str, object], fractional: ReadFractional) -> dict[str, object]:

@@ -17,6 +17,8 @@ from oms.messages.corporate_actions import price_unit
 from oms.messages.decimals import price_text, quantity_text, to_text
 from oms.messages.enums import Table
 from oms.messages.full_tables import CONTENTS, raising_command
+from oms.messages.limits import table
+from oms.messages.limits.row import I64_MAX
 from oms.messages.reasons import RejectReason
 from oms.messages.rule_versions import RULES_GROWTH
 
@@ -92,11 +94,7 @@ _FIELDS: Final = {  # more about a wrong value than the field's name
     ),
     "instrument_id": "the instrument must be halted, and must have no open orders and no"
     " tick table",
-    "max_order_qty": _LIMIT,
-    "max_order_value": _LIMIT,
-    "long_limit": _LIMIT,
-    "short_limit": _LIMIT,
-    "max_exposure": _LIMIT,
+    **{row.name: _LIMIT for row in table.OF_SET_RISK if row.highest == I64_MAX},
     "short_collateral": (
         "cannot change while an affected account has open orders; cancel those orders first"
     ),
@@ -114,10 +112,10 @@ _FIELDS: Final = {  # more about a wrong value than the field's name
 }
 _OPERATION_FIELDS: Final = {
     "call_ns": "seconds", "client_order_ids_max": "client_order_ids", "defaults": "follow",
-    "duplicate_window_ns": "duplicate_window_ms", "dynamic_bps": "dynamic", "firm": "account",
-    "last_price": "price", "maker_rate": "maker", "new_shares": "ratio", "old_shares": "ratio",
-    "quantity_scale": "decimals", "rate_window_ns": "rate_window_ms", "schedule_id": "schedule",
-    "static_bps": "static", "taker_rate": "taker", "to_account_id": "target",
+    "dynamic_bps": "dynamic", "firm": "account", "last_price": "price", "maker_rate": "maker",
+    "new_shares": "ratio", "old_shares": "ratio", "quantity_scale": "decimals",
+    "schedule_id": "schedule", "static_bps": "static", "taker_rate": "taker",
+    "to_account_id": "target", **{row.name: row.key for row in table.LIMITS},
 }  # fmt: skip
 
 _BLANKS: Final = "\0 "

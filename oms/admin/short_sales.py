@@ -1,8 +1,7 @@
-"""The field `short_collateral` of operations, and the note about a short limit without it. Pure."""
+"""The notes about a short limit without the setting `short_collateral`. Pure."""
 
-from typing import Annotated, Final
+from typing import Final
 
-from oms.admin.fields import described
 from oms.config import VenueConfig
 from oms.messages import views
 from oms.messages.limit_views import LimitsView
@@ -13,15 +12,6 @@ _NOTE: Final = (
     " the proceeds; to prevent this, use `oms admin set-risk --account NAME --short-collateral`"
 )
 _NAMES_MAX: Final = 5
-
-ShortCollateral = Annotated[
-    bool,
-    described(
-        "Whether a short sale uses buying power, and its proceeds stay reserved. It cannot change"
-        " while the account has open orders.",
-        flags=("--short-collateral/--no-short-collateral",),
-    ),
-]
 
 
 def collateral_notes(

@@ -115,14 +115,15 @@ class AccountConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         self_trade_group: Accounts with the same nonzero number count as one owner for self-trade
             prevention.
         name: A longer name for the account, which FIX and `oms admin` accept.
-        max_day_loss: The daily limit on realized loss plus fees, in the main currency. "0" means no
-            limit.
-        max_day_value: The daily limit on the value of all fills, in the main currency. "0" means no
-            limit.
+        max_day_loss: The daily limit on realized loss plus fees, in the venue's first currency. 0
+            means no limit.
+        max_day_value: The daily limit on the value of all fills, in the venue's first currency. 0
+            means no limit.
         max_day_fills: The daily limit on the number of fills. 0 means no limit.
         day_loss_from_close: Whether the daily loss is measured from the previous close, and not
             from the cost of the shares.
-        short_collateral: Whether a short sale uses buying power, and its proceeds stay reserved.
+        short_collateral: Whether a short sale uses buying power, and its proceeds stay reserved. It
+            cannot change while the account has open orders.
     """
 
     firm: Annotated[str, Meta(min_length=1, max_length=4)]
@@ -139,6 +140,7 @@ class AccountConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     self_trade: str = "none"
     self_trade_group: Count = 0
     name: Annotated[str, Meta(max_length=32)] = ""
+    # `make reference` writes the next lines from oms/messages/limits/table.py.
     max_day_loss: str | None = None
     max_day_value: str | None = None
     max_day_fills: Natural | None = None
@@ -229,12 +231,14 @@ class SessionLimitsConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=Tru
     """The default risk limits of sessions.
 
     Attributes:
-        order_rate: The rate limit, in commands per window. 0 means no limit.
-        cancel_reserve: The part of `order_rate` that is reserved for cancels.
-        rate_window_ms: The window of the rate limit, in milliseconds.
+        order_rate: The rate limit, in requests per rate window. 0 means no limit.
+        cancel_reserve: How many requests of the rate limit are reserved for cancels. The cancel of
+            an open order is accepted even without a reserve.
+        rate_window_ms: The length of the rate window, in milliseconds.
         max_open_orders: The maximum number of open orders. 0 means no limit.
     """
 
+    # `make reference` writes the next lines from oms/messages/limits/table.py.
     order_rate: Natural = 0
     cancel_reserve: Natural = 0
     rate_window_ms: Positive = 1_000
@@ -245,30 +249,34 @@ class AccountLimitsConfig(SessionLimitsConfig, frozen=True, forbid_unknown_field
     """The default risk limits of accounts.
 
     Attributes:
-        max_order_qty: The maximum quantity of one order, in the instrument's smallest units.
+        max_order_qty: The maximum quantity of one order. The limit counts shares, or the smallest
+            unit of an instrument that has fractional quantities.
         max_order_value: The maximum value of one order.
-        long_limit: The position limit for a long position in each instrument, in its smallest
-            units.
-        short_limit: The position limit for a short position in each instrument, in its smallest
-            units. 0 allows no short position.
-        duplicate_window_ms: An order that repeats an earlier order within this many milliseconds is
-            rejected. 0 turns the check off.
-        max_exposure: The maximum value of all open orders, in the main currency. "0" means no
-            limit.
-        short_sale: Whether short sales are allowed, within the account's `short_limit`.
-        max_day_loss: The daily limit on realized loss plus fees, in the main currency. "0" means no
-            limit.
-        max_day_value: The daily limit on the value of all fills, in the main currency. "0" means no
-            limit.
+        long_limit: The maximum long position in each instrument. The limit counts shares, or the
+            smallest unit of an instrument that has fractional quantities.
+        short_limit: The maximum short position in each instrument. 0 allows no short position. The
+            limit counts shares, or the smallest unit of an instrument that has fractional
+            quantities.
+        duplicate_window_ms: An order that repeats another within this many milliseconds is
+            rejected. 0 means no limit.
+        max_exposure: The maximum total value of open orders, in the venue's first currency. 0 means
+            no limit.
+        short_sale: Whether short sales are allowed, within the account's short position limit.
+        max_day_loss: The daily limit on realized loss plus fees, in the venue's first currency. 0
+            means no limit.
+        max_day_value: The daily limit on the value of all fills, in the venue's first currency. 0
+            means no limit.
         max_day_fills: The daily limit on the number of fills. 0 means no limit.
         day_loss_from_close: Whether the daily loss is measured from the previous close, and not
             from the cost of the shares.
-        short_collateral: Whether a short sale uses buying power, and its proceeds stay reserved.
+        short_collateral: Whether a short sale uses buying power, and its proceeds stay reserved. It
+            cannot change while the account has open orders.
     """
 
+    # `make reference` writes the next lines from oms/messages/limits/table.py.
     max_order_qty: Positive = 1_000_000
     max_order_value: str = "1000000000"
-    long_limit: Natural = 1 << 40
+    long_limit: Natural = 1_099_511_627_776
     short_limit: Natural = 0
     duplicate_window_ms: Natural = 0
     max_exposure: str = "0"

@@ -15,6 +15,7 @@ from oms.history.admin_names import CREATES, SCALE, AdminNames, Fields, Place, d
 from oms.history.cells import decimal_text
 from oms.history.safe_text import date_text, utc_text
 from oms.messages import enums as e
+from oms.messages.limits import table as limits
 
 _VERBS: Final = {
     "GENESIS": "create the venue", "ADD_INSTRUMENT": "add an instrument",
@@ -48,29 +49,13 @@ WHERE e.log_index <= :log_index
 _SCOPES: Final[dict[str, type[IntEnum]]] = {"SET_KILL": e.KillScope, "SET_RISK": e.RiskScope}
 # The fields that each bit of `fields` selects. For these, 0 is a value too.
 _SELECTED: Final[dict[str, dict[int, tuple[str, ...]]]] = {
-    "SET_RISK": {
-        e.RiskField.MAX_ORDER_QTY: ("max_order_qty",),
-        e.RiskField.MAX_ORDER_VALUE: ("max_order_value",),
-        e.RiskField.LONG_LIMIT: ("long_limit",),
-        e.RiskField.SHORT_LIMIT: ("short_limit",),
-        e.RiskField.ORDER_RATE: ("order_rate", "cancel_reserve", "rate_window_ns"),
-        e.RiskField.DUPLICATES: ("duplicate_window_ns",),
-        e.RiskField.OPEN_ORDERS: ("max_open_orders",),
-        e.RiskField.EXPOSURE: ("max_exposure",),
-        e.RiskField.SHORT_SALE: ("short_sale",),
-        e.RiskField.SHORT_COLLATERAL: ("short_collateral",),
-    },
-    "SET_DAY_LIMITS": {
-        e.DayLimit.LOSS: ("max_day_loss",),
-        e.DayLimit.VALUE: ("max_day_value",),
-        e.DayLimit.FILLS: ("max_day_fills",),
-        e.DaySetting.LOSS_FROM_CLOSE: ("day_loss_from_close",),
-    },
+    command: {row.bit: tuple(one.name for one in rows if one.bit == row.bit) for row in rows}
+    for command, rows in (("SET_RISK", limits.OF_SET_RISK), ("SET_DAY_LIMITS", limits.IN_DAY))
 }
 # The table leaves out fields that are 0. In these, 0 has a meaning that the description must show.
 _ALWAYS: Final = {
     "GRANT": ("account_id", "entitlements"),
-    "SET_LIMITS": ("max_order_qty", "max_order_value", "long_limit", "short_limit"),
+    "SET_LIMITS": tuple(row.name for row in limits.IN_ACCOUNT),
     "SET_PHASE": ("instrument_id",),
     "SET_RESTRICTION": ("account_id", "restriction"),
     "SET_SELF_TRADE": ("mode",),
@@ -95,8 +80,8 @@ _OPTIONS: Final[dict[str, type[IntFlag]]] = {
     "SET_RISK": e.LimitOption, "SET_RESTRICTION": e.LimitOption,
 }  # fmt: skip
 _DIGITS: Final = {
-    "cost": 4, "max_order_value": 4, "max_exposure": 4, "max_day_loss": 4, "max_day_value": 4,
-    "rate": 8, "maker_rate": 7, "taker_rate": 7,
+    "cost": 4, "rate": 8, "maker_rate": 7, "taker_rate": 7,
+    **{row.name: row.digits for row in limits.LIMITS},
     **dict.fromkeys(_PER_SHARE_NAMES.values(), PER_SHARE_SCALE),
 }  # fmt: skip
 _PRICES: Final = frozenset(("tick_size", "reference_price", "last_price"))

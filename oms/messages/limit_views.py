@@ -1,8 +1,13 @@
 """The risk limits in the answers to reads. Plain data, array-like, fields only appended."""
 
+from collections.abc import Iterable
+from typing import Final
+
 import msgspec
 
 from oms.messages.enums import DayLimit, RiskField, ShortSale
+from oms.messages.limits import table
+from oms.messages.limits.row import Limit, Unit
 from oms.messages.printing import code_text, object_text, price_text
 
 
@@ -36,13 +41,17 @@ class LimitsView(msgspec.Struct, frozen=True, array_like=True):
     rate_window_ns: int
     by_officer: int = 0
     short_collateral: bool = False
+    # `make reference` writes the next lines from oms/messages/limits/table.py.
 
     def __repr__(self) -> str:
-        codes = {
+        codes = _texts(self, table.IN_LIMITS) | {
             "own": code_text(RiskField, self.own),
             "short_sale": code_text(ShortSale, self.short_sale),
         }
         return object_text(self, self.__struct_fields__, codes)
+
+
+NO_LIMITS: Final = LimitsView(0, 0, 0, 0, 0, 0, 0, 0)
 
 
 class DayLimitsView(msgspec.Struct, frozen=True, array_like=True):
@@ -85,8 +94,16 @@ class DayLimitsView(msgspec.Struct, frozen=True, array_like=True):
 
     def __repr__(self) -> str:
         texts = {name: code_text(DayLimit, getattr(self, name)) for name in ("own", "tripped_by")}
-        money = ["max_day_loss", "day_loss"]
+        texts |= _texts(self, table.IN_DAY)
+        money = ["day_loss"]
         if self.tripped_by != DayLimit.FILLS:
             money += ["tripped_used", "tripped_limit"]
         texts |= {name: price_text(getattr(self, name)) for name in money}
         return object_text(self, self.__struct_fields__, texts)
+
+
+def _texts(view: LimitsView | DayLimitsView, rows: Iterable[Limit]) -> dict[str, str]:
+    return {
+        row.name: (price_text if row.unit is Unit.MONEY else str)(getattr(view, row.name))
+        for row in rows
+    }

@@ -13,6 +13,7 @@ from oms.bounds import CURRENCY_RATE_ONE
 from oms.messages import records
 from oms.messages.enums import DayLimit, DaySetting, EventKind, LaterKind
 from oms.messages.limit_views import DayLimitsView
+from oms.messages.limits.row import DAY_SHIFT
 from oms.messages.reasons import RejectReason
 from oms.reference import breach, day_basis, mass_cancel, officer_limits
 from oms.reference.draft import Draft
@@ -50,7 +51,7 @@ def set_day_limits(venue: Venue, record: bytes) -> Answer:
         venue.account_limits[account_id].basis.is_from_close = bool(from_close)
     if account_id:
         day.own = (day.own | fields) & ~defaults
-        officer_limits.forget(venue, account_id, (fields | defaults) << officer_limits.DAY_SHIFT)
+        officer_limits.forget(venue, account_id, (fields | defaults) << DAY_SHIFT)
         _follow_defaults(venue, account_id, defaults)
     else:
         for account in venue.accounts:
@@ -141,7 +142,7 @@ def view(venue: Venue, account_id: int) -> DayLimitsView:
         _in_first_currency(venue, [balance.day_loss for balance in balances]),
         _in_first_currency(venue, [balance.day_value for balance in balances]),
         day.fills, day.tripped_by, day.tripped_used, day.tripped_limit,
-        officer_limits.officer_mask(venue, account_id) >> officer_limits.DAY_SHIFT & sum(DayLimit),
+        officer_limits.officer_mask(venue, account_id) >> DAY_SHIFT & sum(DayLimit),
         venue.account_limits[account_id].basis.is_from_close,
     )  # fmt: skip
 

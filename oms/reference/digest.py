@@ -12,6 +12,7 @@ import msgspec
 
 from oms.bounds import OUTCOME_WINDOW
 from oms.messages.enums import CredentialKind, OrdType, Side
+from oms.messages.limits.table import APPENDED, OF_OFFICERS
 from oms.messages.rule_versions import RULES_GROWTH, RULES_LASTING_KEYS
 from oms.messages.signed import CLIENT_ORDER_ID_BYTES_MAX, ECHO_BYTES_MAX
 from oms.reference import officer_limits
@@ -227,6 +228,9 @@ def limits_words(x: Limits) -> Iterator[int]:
     )  # fmt: skip
     if x.short_collateral:
         yield x.short_collateral
+    for row in APPENDED:
+        if value := getattr(x, row.name):
+            yield from (OF_OFFICERS.index(row), value)
     for r in x.recent:
         yield from (r.at_ns, r.instrument_id, r.side, r.price, r.qty)
         if r.ord_type:

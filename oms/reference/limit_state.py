@@ -75,14 +75,6 @@ class Limits(msgspec.Struct):
     """
 
     own: int = 0
-    short_sale: int = 0
-    short_collateral: int = 0
-    max_open_orders: int = 0
-    max_exposure: int = 0
-    duplicate_window_ns: int = 0
-    order_rate: int = 0
-    cancel_reserve: int = 0
-    rate_window_ns: int = 0
     used_ns: int = 0  # The time at which `used_orders` and `used_cancels` were last computed.
     used_orders: int = 0
     used_cancels: int = 0
@@ -93,3 +85,12 @@ class Limits(msgspec.Struct):
     basis: DayBasis = msgspec.field(default_factory=DayBasis)
     # The limits that a risk officer has set for the account, by name (officer_limits.py).
     officer: dict[str, int] = {}
+    # `make reference` writes the next lines from oms/messages/limits/table.py.
+    order_rate: int = 0
+    cancel_reserve: int = 0
+    rate_window_ns: int = 0
+    duplicate_window_ns: int = 0
+    max_open_orders: int = 0
+    max_exposure: int = 0
+    short_sale: int = 0
+    short_collateral: int = 0

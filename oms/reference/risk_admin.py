@@ -11,8 +11,10 @@ from msgspec.structs import replace
 from oms.bounds import LIMIT_WINDOW_MAX_NS, ORDER_RATE_MAX, RESTRICTION_POSITIONS
 from oms.messages import records
 from oms.messages.enums import CommandKind, RiskField, RiskScope
+from oms.messages.limits import table
+from oms.messages.limits.row import mask_of
 from oms.messages.reasons import RejectReason
-from oms.messages.rule_versions import RULES_GROWTH, RULES_SHORT_COLLATERAL
+from oms.messages.rule_versions import RULES_GROWTH, RULES_OLDEST
 from oms.reference import breach, collateral, day_basis, limits, mass_cancel, officer_limits
 from oms.reference.limit_state import Limits
 from oms.reference.money import Position
@@ -23,10 +25,10 @@ _RESTRICTION = records.pick(
 )
 _RESTRICTIONS_MAX = 15  # every bit of Restriction
 _OPTIONS_MAX = 1  # every bit of LimitOption
-_FIELDS_MAX = sum(RiskField)
+_FIELDS_MAX = mask_of(table.OF_SET_RISK)
 _COLLATERAL = int(RiskField.SHORT_COLLATERAL)
-_SESSION_FIELDS = RiskField.ORDER_RATE | RiskField.OPEN_ORDERS
-BASIC = 15  # the RiskField bits of SET_LIMITS
+_SESSION_FIELDS = mask_of(table.OF_SESSIONS)
+BASIC = mask_of(table.IN_ACCOUNT)  # the RiskField bits of SET_LIMITS
 BASICS = officer_limits.SIZES
 
 
@@ -76,6 +78,7 @@ class Risk(NamedTuple):
     max_order_value: int
     long_limit: int
     short_limit: int
+    # `make reference` writes the next lines from oms/messages/limits/table.py.
 
 
 _RISK = records.pick(CommandKind.SET_RISK, *Risk._fields)
@@ -152,13 +155,11 @@ def open_session(venue: Venue) -> None:
     """Add the limits of a new session: defaults."""
     venue.session_limits.append(Limits())
     number = len(venue.session_limits) - 1
-    _follow_defaults(venue, number, int(_SESSION_FIELDS), is_account=False)
+    _follow_defaults(venue, number, _SESSION_FIELDS, is_account=False)
 
 
 def _bad_fields(venue: Venue, risk: Risk, *, is_account: bool) -> dict[str, object]:
-    allowed = _FIELDS_MAX if is_account else int(_SESSION_FIELDS)
-    if venue.numbers.rule_version < RULES_SHORT_COLLATERAL:
-        allowed &= ~_COLLATERAL
+    allowed = table.known_mask(venue.numbers.rule_version) if is_account else _SESSION_FIELDS
     has_rate = risk.order_rate > 0
     windows = range(1, LIMIT_WINDOW_MAX_NS + 1) if has_rate else (0,)
     return {
@@ -170,10 +171,12 @@ def _bad_fields(venue: Venue, risk: Risk, *, is_account: bool) -> dict[str, obje
         "order_rate": risk.order_rate > ORDER_RATE_MAX,
         "cancel_reserve": risk.cancel_reserve >= (risk.order_rate or 1),
         "rate_window_ns": risk.rate_window_ns not in windows,
-        "duplicate_window_ns": not 0 <= risk.duplicate_window_ns <= LIMIT_WINDOW_MAX_NS,
-        "max_exposure": risk.max_exposure < 0,
-        "short_sale": risk.short_sale > 1,
-        "short_collateral": risk.fields & _COLLATERAL and risk.short_collateral > 1,
+        # A later limit is checked only if it is selected, because older logs may have any bytes.
+        **{
+            row.name: not 0 <= getattr(risk, row.name) <= row.highest
+            for row in table.IN_LIMITS
+            if row not in table.OF_RATE and (row.since == RULES_OLDEST or risk.fields & row.bit)
+        },
     }
 
 
@@ -184,21 +187,11 @@ def _copy_limits(venue: Venue, target: Limits, fields: int, source: Limits | Ris
             _convert_used_rate(target, source, venue.numbers.last_timestamp)
         else:
             target.used_ns = target.used_orders = target.used_cancels = 0
-        target.order_rate = source.order_rate
-        target.cancel_reserve = source.cancel_reserve
-        target.rate_window_ns = source.rate_window_ns
-    if fields & RiskField.DUPLICATES:
-        target.duplicate_window_ns = source.duplicate_window_ns
-        if not (venue.has_rules_10 and source.duplicate_window_ns):
-            target.recent = []
-    if fields & RiskField.OPEN_ORDERS:
-        target.max_open_orders = source.max_open_orders
-    if fields & RiskField.EXPOSURE:
-        target.max_exposure = source.max_exposure
-    if fields & RiskField.SHORT_SALE:
-        target.short_sale = source.short_sale
-    if fields & _COLLATERAL:
-        target.short_collateral = source.short_collateral
+    if fields & RiskField.DUPLICATES and not (venue.has_rules_10 and source.duplicate_window_ns):
+        target.recent = []
+    for row in table.IN_LIMITS:
+        if fields & row.bit:
+            setattr(target, row.name, getattr(source, row.name))
 
 
 def _convert_used_rate(target: Limits, new: Limits | Risk, now_ns: int) -> None:
@@ -225,15 +218,7 @@ def _follow_defaults(venue: Venue, number: int, fields: int, *, is_account: bool
         _copy_limits(venue, venue.session_limits[number], fields, venue.session_limits[0])
         return
     values = officer_limits.defaults_for(venue, number)
-    defaults = Limits(
-        short_sale=values["short_sale"],
-        short_collateral=values["short_collateral"],
-        max_open_orders=values["max_open_orders"],
-        max_exposure=values["max_exposure"],
-        duplicate_window_ns=values["duplicate_window_ns"],
-        order_rate=values["order_rate"],
-        cancel_reserve=values["order_rate"] - values["rate_for_orders"],
-        rate_window_ns=values["rate_window_ns"],
-    )
+    values["cancel_reserve"] = values["order_rate"] - values["rate_for_orders"]
+    defaults = replace(Limits(), **{row.name: values[row.name] for row in table.IN_LIMITS})
     _copy_limits(venue, venue.account_limits[number], fields, defaults)
     _copy_basics(venue, number, fields, [values[name] for name in BASICS])

@@ -13,7 +13,6 @@ from oms.messages import records
 from oms.messages.enums import (
     CommandKind,
     CredentialKind,
-    DayLimit,
     DaySetting,
     Entitlement,
     KillScope,
@@ -21,6 +20,7 @@ from oms.messages.enums import (
     RiskField,
     RiskScope,
 )
+from oms.messages.limits import table
 from oms.messages.reasons import RejectReason
 from oms.reference import identity, mass_cancel, risk_admin
 from oms.reference.codes import ASKS_FOR_OTHERS
@@ -119,11 +119,6 @@ def account_concerned(venue: Venue, record: bytes) -> int:
     return 0
 
 
-def _is_within(new: int, present: int) -> bool:
-    """Return whether the limit `new` is at least as tight as `present`, where 0 means no limit."""
-    return present == 0 or (new != 0 and new <= present)
-
-
 def _tightens_kill(_venue: Venue, _account: Account, record: bytes) -> bool:
     return _fields(record, "is_killed") != (0,)
 
@@ -153,10 +148,12 @@ def _tightens_basics(account: Account, record: bytes, fields: int) -> bool:
 def _tightens_risk(venue: Venue, account: Account, record: bytes) -> bool:
     risk, limits = risk_admin.read_risk(record), venue.account_limits[account.account_id]
     tighter = {
-        RiskField.OPEN_ORDERS: _is_within(risk.max_open_orders, limits.max_open_orders),
-        RiskField.EXPOSURE: _is_within(risk.max_exposure, limits.max_exposure),
-        RiskField.SHORT_SALE: risk.short_sale >= limits.short_sale,
-        RiskField.SHORT_COLLATERAL: risk.short_collateral >= limits.short_collateral,
+        row.bit: not row.tighter.loosens(
+            new=getattr(risk, row.name), present=getattr(limits, row.name)
+        )
+        for row in table.IN_LIMITS
+    }
+    tighter |= {
         # The duplicate window and the order rate must become strictly tighter, because in rule
         # version 9 setting them clears their usage.
         RiskField.DUPLICATES: not 0 < limits.duplicate_window_ns >= risk.duplicate_window_ns,
@@ -189,9 +186,9 @@ def _tightens_day_limits(venue: Venue, account: Account, record: bytes) -> bool:
     day = venue.account_limits[account.account_id].day
     present = day.max_loss, day.max_value, day.max_fills
     return not defaults and all(
-        _is_within(new, most)
-        for bit, new, most in zip(DayLimit, values, present, strict=True)
-        if fields & bit
+        not row.tighter.loosens(new=new, present=most)
+        for row, new, most in zip(table.IN_DAY, values, present, strict=False)
+        if fields & row.bit
     )
 
 

@@ -28,12 +28,13 @@ OMS = "import sys; from oms.cli.main import main; sys.argv[0] = 'oms'; main()"
 def tree(tmp_path):
     """The source: each file is a link, until a test writes into it."""
     path = tmp_path / "source"
-    for name in ("gateways", "oms"):
+    for name in ("config", "gateways", "oms"):
         skipped = shutil.ignore_patterns("__pycache__")
         shutil.copytree(
             ROOT / name, path / name, symlinks=True, copy_function=os.symlink, ignore=skipped
         )
-    (path / "tests").symlink_to(ROOT / "tests")
+    for name in ("scripts", "tests"):
+        (path / name).symlink_to(ROOT / name)
     return path
 
 
@@ -99,6 +100,7 @@ def test_a_new_order_type(tree):
 def test_a_new_risk_check(tree):
     """The reference engine plays it. `test_extending_compiled.py` builds the other engine."""
     follow(tree, "Add a risk check")
+    run(tree, "-m", "scripts.reference.limit_fields")
     [scenario] = blocks("Add a risk check", "text")
     (tree / "minimum.scn").write_text(scenario)
     played = run(tree, "-m", "tests.scenarios.play", "minimum.scn")

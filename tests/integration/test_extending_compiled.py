@@ -35,6 +35,7 @@ def built(tmp_path_factory):
         (tree / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(ROOT / name, tree / name, follow_symlinks=False)
     follow(tree, WALK)
+    run(tree, "-m", "scripts.reference.limit_fields")
     for name, lines in GENERAL_PATH_ONLY.items():
         file = tree / "oms/_core/checks" / name
         assert file.read_text().count(lines) == 1
@@ -51,8 +52,13 @@ def built(tmp_path_factory):
 def test_the_compiled_engine_has_the_check_for_new_orders_and_replaces(built):
     [scenario], [shown] = blocks(WALK, "text"), blocks(WALK, "console")
     assert run(built, "-c", PLAY_COMPILED, scenario) == shown.partition("\n")[2]
-    earlier = run(built, "-c", PLAY_COMPILED, f"venue rule_version=15\n{scenario}")
+    earlier = run(built, "-c", PLAY_COMPILED, f"venue rule_version=14\n{scenario}")
     assert "VALUE_BELOW_MIN" not in earlier
+
+
+def test_the_limit_is_configured_set_shown_stored_and_reset(built):
+    test = "tests/unit/testvenue/test_every_limit.py"
+    assert "2 passed" in run(built, "-m", "pytest", test, "-k", "min_order_value or not_configured")
 
 
 @pytest.mark.parametrize("request_line", ["buy 777 AAPL @ 9.00 #3", "replace #2 by #3 777 @ 9.00"])

@@ -21,6 +21,7 @@ from oms.messages.enums import (
     RiskField,
     RiskScope,
 )
+from oms.messages.limits.table import APPENDED
 from tests.scenarios import world
 from tests.scenarios.words import SELF_TRADES, Signature, asked_side
 
@@ -35,6 +36,7 @@ _RISK_WORDS: dict[str, tuple[RiskField, tuple[str, ...]]] = {
     "exposure": (RiskField.EXPOSURE, ("max_exposure",)),
     "short_collateral": (RiskField.SHORT_COLLATERAL, ("short_collateral",)),
     "short_sale": (RiskField.SHORT_SALE, ("short_sale",)),
+    **{row.key: (RiskField(row.bit), (row.name,)) for row in APPENDED},
 }
 
 
@@ -277,8 +279,9 @@ def _risk(sign: Signature, options: dict[str, str], named: list[str]) -> ac.SetR
                 field: world.units(text) if "." in text else int(text)
                 for field, text in zip(names, said, strict=True)
             }
-    for field in ("rate_window_ns", "duplicate_window_ns"):  # said in milliseconds
-        values[field] = values.get(field, 0) * world.STEP_NS
+    for field in values:
+        if field.endswith("_ns"):  # said in milliseconds
+            values[field] *= world.STEP_NS
     follows = sum(_RISK_WORDS[key][0] for key in options.pop("default", "").split(",") if key)
     return ac.SetRisk(
         *sign,

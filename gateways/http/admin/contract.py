@@ -50,6 +50,7 @@ class RiskLimits(SessionLimits, frozen=True, kw_only=True):
     max_day_fills: str | None
     day_loss_from_close: bool
     may_sell_short: bool
+    # `make reference` writes the next lines from oms/messages/limits/table.py.
     short_collateral: bool
 
 

@@ -4,7 +4,7 @@ The engine has made the decision, and reports only `NOT_ADMIN` or `NOT_TIGHTER`.
 `NOT_ADMIN` depends only on the request, so it reveals nothing about other participants.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 from oms.admin.default_limits import SIZES
@@ -13,10 +13,11 @@ from oms.admin.new_names import DEFAULT
 from oms.admin.operation import Definition
 from oms.gateways.api.text import write_decimal
 from oms.messages import admin_commands as ac
-from oms.messages.enums import DayLimit, DaySetting, RiskField
-from oms.messages.limit_views import LimitsView
+from oms.messages.enums import DaySetting, RiskField
+from oms.messages.limit_views import DayLimitsView, LimitsView
+from oms.messages.limits import table
+from oms.messages.limits.row import Limit, Unit
 from oms.messages.views import AccountView
-from oms.messages.words import MONEY_DIGITS
 
 _ONLY_OWNER: Final = (
     "only the venue's owner can give or remove a role, or change the credentials and sessions of a"
@@ -25,9 +26,8 @@ _ONLY_OWNER: Final = (
 _OWN_ACCOUNTS: Final = "a risk officer can only act on the accounts of the officer's participant"
 _ONLY_TIGHTER: Final = "a risk officer can only tighten a control, and cannot loosen it"
 _MS_DIGITS: Final = 6
-_DIGITS: Final = dict.fromkeys(
-    ("max_order_value", "max_exposure", "max_day_loss", "max_day_value"), MONEY_DIGITS
-)
+# A risk officer cannot set these limits to their present values.
+_MUST_TIGHTEN: Final = RiskField.DUPLICATES | RiskField.ORDER_RATE
 
 
 class Cause(NamedTuple):
@@ -104,27 +104,15 @@ def _looser(command: ac.AdminCommand, now: AccountView) -> Iterator[Cause]:
 
 
 def _looser_day_limits(command: ac.SetDayLimits, now: AccountView) -> Iterator[Cause]:
-    names = ("max_day_loss", "max_day_value", "max_day_fills")
-    for name, day_bit in zip(names, DayLimit, strict=True):
-        if command.fields & day_bit:
-            yield from _above(name, getattr(command, name), getattr(now.day_limits, name))
+    yield from _looser_values(command, now.day_limits, table.IN_DAY)
     if command.fields & DaySetting.LOSS_FROM_CLOSE:
         name = "day_loss_from_close"
         yield Cause(name, f"{name} requires an administrator, because it can loosen the loss limit")
 
 
 def _looser_risk(command: ac.SetRisk, now: LimitsView) -> Iterator[Cause]:
-    if command.fields & RiskField.OPEN_ORDERS:
-        yield from _above("max_open_orders", command.max_open_orders, now.max_open_orders)
-    if command.fields & RiskField.EXPOSURE:
-        yield from _above("max_exposure", command.max_exposure, now.max_exposure)
-    if command.fields & RiskField.SHORT_SALE and command.short_sale < now.short_sale:
-        yield Cause("short_sale", "short_sale is false now")
-    if (
-        command.fields & RiskField.SHORT_COLLATERAL
-        and command.short_collateral < now.short_collateral
-    ):
-        yield Cause("short_collateral", "short_collateral is true now")
+    rows = [row for row in table.IN_LIMITS if not row.bit & _MUST_TIGHTEN]
+    yield from _looser_values(command, now, rows)
     window_ns = now.duplicate_window_ns
     if command.fields & RiskField.DUPLICATES and 0 < window_ns >= command.duplicate_window_ns:
         shown = write_decimal(window_ns, _MS_DIGITS)
@@ -150,12 +138,19 @@ def _looser_rate(command: ac.SetRisk, now: LimitsView) -> Iterator[Cause]:
         yield Cause("order_rate", text)
 
 
-def _above(name: str, new: int, present: int) -> Iterator[Cause]:
-    """Compare two values of a limit for which 0 means no limit."""
-    if present and not 0 < new <= present:
-        yield _present(name, present)
+def _looser_values(
+    command: ac.SetRisk | ac.SetDayLimits, now: LimitsView | DayLimitsView, rows: Iterable[Limit]
+) -> Iterator[Cause]:
+    for row in rows:
+        new, present = getattr(command, row.name), getattr(now, row.name)
+        is_compared = command.fields & row.bit and row in table.OF_OFFICERS
+        if is_compared and row.tighter.loosens(new=new, present=present):
+            yield _present(row.name, present)
 
 
 def _present(name: str, value: int) -> Cause:
-    shown = write_decimal(value, _DIGITS.get(name, 0))
-    return Cause(name, f"{name} would be looser than its present {shown}")
+    row = table.BY_NAME[name]
+    if row.is_boolean:
+        return Cause(row.key, f"{row.key} is {'false' if row.unit is Unit.BAN else 'true'} now")
+    shown = write_decimal(value, row.digits)
+    return Cause(row.key, f"{row.key} would be looser than its present {shown}")

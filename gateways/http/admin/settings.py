@@ -3,8 +3,10 @@
 Where an operation sets a value, the response has it under the name and in the unit of that field.
 """
 
+from collections.abc import Iterable
 from typing import Final
 
+import msgspec
 from msgspec.structs import asdict
 
 from oms.admin.default_limits import SIZES
@@ -16,22 +18,14 @@ from oms.gateways.api.text import write_decimal
 from oms.gateways.http.admin import contract as a
 from oms.messages import views
 from oms.messages.decimals import RATE_SCALE, rate_text
-from oms.messages.enums import (
-    HaltRank,
-    Phase,
-    Protocol,
-    Restriction,
-    RiskField,
-    SessionOption,
-    SessionSetting,
-)
-from oms.messages.limit_views import DayLimitsView, LimitsView
+from oms.messages.enums import HaltRank, Phase, Protocol, Restriction, SessionOption, SessionSetting
+from oms.messages.limit_views import NO_LIMITS, DayLimitsView, LimitsView
+from oms.messages.limits import table
+from oms.messages.limits.row import Limit, Unit, mask_of
 from oms.messages.words import MONEY_DIGITS
 
 _BLANKS: Final = " \0"
-_MS_DIGITS: Final = 6
-_NO_LIMITS: Final = LimitsView(0, 0, 0, 0, 0, 0, 0, 0)
-_OF_SESSIONS: Final = RiskField.ORDER_RATE | RiskField.OPEN_ORDERS
+_OF_SESSIONS: Final = mask_of(table.OF_SESSIONS)
 _LASTING_HALTS: Final[dict[int, str]] = {HaltRank.ALL: "MARKET", HaltRank.NAMED: "INSTRUMENT"}
 _VERSION_NAMES: Final = {int(version): name for name, version in VERSIONS.items()}
 
@@ -163,13 +157,7 @@ def of_account(
 
 
 def _session_limits(limits: LimitsView | None) -> a.SessionLimits:
-    limits = limits or _NO_LIMITS
-    return a.SessionLimits(
-        max_open_orders=unless_0(limits.max_open_orders),
-        order_rate=unless_0(limits.order_rate),
-        rate_window_ms=unless_0(limits.order_rate and limits.rate_window_ns, _MS_DIGITS),
-        cancel_reserve=unless_0(limits.cancel_reserve),
-    )
+    return msgspec.convert(_shown(limits or NO_LIMITS, table.OF_SESSIONS), a.SessionLimits)
 
 
 def _account_limits(
@@ -178,27 +166,23 @@ def _account_limits(
     day: DayLimitsView,
     strictest: views.InstrumentView | None,
 ) -> a.RiskLimits:
-    def size(units: int) -> str | None:
-        return None if is_unbound(units, strictest) else str(units)
+    shown = _shown(limits or NO_LIMITS, table.IN_LIMITS) | _shown(day, table.IN_DAY)
+    shown["may_sell_short"] = not shown.pop("short_sale")
+    for row, units in zip(table.IN_ACCOUNT, sizes, strict=True):
+        if row.unit is Unit.MONEY:
+            is_set = units < UNBOUND * 10**row.digits
+        else:
+            is_set = not is_unbound(units, strictest)
+        shown[row.key] = write_decimal(units, row.digits) if is_set else None
+    return msgspec.convert(shown, a.RiskLimits)
 
-    max_order_qty, max_order_value, long_limit, short_limit = sizes
-    limits = limits or _NO_LIMITS
-    has_value_limit = max_order_value < UNBOUND * 10**MONEY_DIGITS
-    return a.RiskLimits(
-        **asdict(_session_limits(limits)),
-        max_order_qty=size(max_order_qty),
-        max_order_value=write_decimal(max_order_value, MONEY_DIGITS) if has_value_limit else None,
-        long_limit=size(long_limit),
-        short_limit=size(short_limit),
-        max_exposure=unless_0(limits.max_exposure, MONEY_DIGITS),
-        duplicate_window_ms=unless_0(limits.duplicate_window_ns, _MS_DIGITS),
-        max_day_loss=unless_0(day.max_day_loss, MONEY_DIGITS),
-        max_day_value=unless_0(day.max_day_value, MONEY_DIGITS),
-        max_day_fills=unless_0(day.max_day_fills),
-        day_loss_from_close=day.day_loss_from_close,
-        may_sell_short=not limits.short_sale,
-        short_collateral=limits.short_collateral,
-    )
+
+def _shown(view: LimitsView | DayLimitsView, rows: Iterable[Limit]) -> dict[str, object]:
+    values = ((row, getattr(view, row.name)) for row in rows)
+    return {
+        row.key: bool(value) if row.is_boolean else unless_0(value, row.digits)
+        for row, value in values
+    }
 
 
 def _restrictions(bits: int) -> list[str]:

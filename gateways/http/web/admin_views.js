@@ -4,7 +4,7 @@ import {ORDERS_PER_REQUEST} from "./api.js";
 import {usersByAccount} from "./form_names.js";
 import {grouped, money, rounded, total} from "./numbers.js";
 import {mayPerform, showForm} from "./operations.js";
-import {enforcedLimit, QUANTITY_LIMITS} from "./quantity_limits.js";
+import {enforcedLimit, LIMIT_UNITS, QUANTITY_LIMITS} from "./quantity_limits.js";
 import {make} from "./rows.js";
 import {numbers} from "./sorted_table.js";
 import {instrument, state} from "./state.js";
@@ -16,6 +16,10 @@ const ACCOUNTS_PER_REQUEST = 200;
 const TRADES_PER_REQUEST = 1000;
 const OF_VENUE = ["ADMINISTRATOR", "AUDITOR"];
 const SIZE_LIMITS = ["max-order-qty", "max-order-value", "long-limit", "short-limit"];
+const LIMITS_IN_COLUMNS = [
+  "max_order_qty", "max_order_value", "long_limit", "short_limit", "max_open_orders", "max_exposure", "max_day_loss",
+  "order_rate", "rate_window_ms", "cancel_reserve",
+];
 const CONNECTIONS_NOTE = "Connections are OUCH and FIX logins. The console, REST and gRPC use tokens, which are not tracked.";
 const CAPACITY_NOTE = "The venue's owner can raise a capacity with the command oms admin capacity.";
 const WARNING_PERCENT = 80;
@@ -56,6 +60,7 @@ function phaseText({phase, is_delisted: isDelisted, lasting_halt: halt}) {
 }
 function settingText(name, value) {
   if (QUANTITY_LIMITS.includes(name)) return enforcedLimit(value);
+  if (name in LIMIT_UNITS) return LIMIT_UNITS[name] === "MONEY" ? money(value) : grouped(value);
   if (CASH_SETTING.test(name)) return money(value);
   return COUNT_SETTING.test(name) ? grouped(value) : [value].flat().join(", ");
 }
@@ -72,11 +77,10 @@ function rate({order_rate: requests, rate_window_ms: windowMs, cancel_reserve: r
 function otherLimits(one) {
   const restricted = Object.entries(one.restrictions).map(([symbol, names]) => `${symbol} ${names.join(" ")}`);
   return inList({
-    duplicate_window_ms: one.duplicate_window_ms, max_day_value: one.max_day_value, max_day_fills: one.max_day_fills,
-    day_loss_from_close: one.day_loss_from_close, short_collateral: one.short_collateral,
+    ...Object.fromEntries(Object.entries(one).filter(([name]) => name in LIMIT_UNITS)),
     no_short_sales: !one.may_sell_short, restrictions: restricted, fee_schedule: one.fee_schedule,
     follows_default_of: one.follows.filter((name) => SIZE_LIMITS.includes(name)),
-  });
+  }, ...LIMITS_IN_COLUMNS);
 }
 /** Cash and equity are in one currency, as on the Account page. */
 function accountsOf(directory, accounts, currency) {

@@ -3,7 +3,26 @@
 import {decimal, grouped} from "./numbers.js";
 import {state} from "./state.js";
 
-export const QUANTITY_LIMITS = ["max_order_qty", "long_limit", "short_limit"];
+export const LIMIT_UNITS = {
+  // `make reference` writes the next lines from oms/messages/limits/table.py.
+  max_order_qty: "QUANTITY",
+  max_order_value: "MONEY",
+  long_limit: "QUANTITY",
+  short_limit: "QUANTITY",
+  order_rate: "COUNT",
+  cancel_reserve: "COUNT",
+  rate_window_ms: "DURATION",
+  duplicate_window_ms: "DURATION",
+  max_open_orders: "COUNT",
+  max_exposure: "MONEY",
+  short_sale: "BAN",
+  max_day_loss: "MONEY",
+  max_day_value: "MONEY",
+  max_day_fills: "COUNT",
+  day_loss_from_close: "SWITCH",
+  short_collateral: "SWITCH",
+};
+export const QUANTITY_LIMITS = Object.keys(LIMIT_UNITS).filter((name) => LIMIT_UNITS[name] === "QUANTITY");
 const SYMBOLS_SHOWN = 3;
 
 const groupsByDirectory = new WeakMap();

@@ -13,8 +13,7 @@ from oms._core.checks.officer_limits cimport default_for, defaults_for, forget_o
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument
 from oms._core.state.ledger cimport Account, Position, position_find, position_make
-from oms._core.state.limits cimport Limits, convert_used_rate
-from oms._core.state.officer_values cimport AT_SHORT_COLLATERAL
+from oms._core.state.limits cimport convert_used_rate
 from oms._core.state.state cimport (
     State, bad, has_account, has_instrument, positions_with_restrictions, session_of,
 )
@@ -101,9 +100,7 @@ cdef inline const void* bad_risk(const State* state, const RiskRecord* record) n
         record.order_rate, record.cancel_reserve, record.rate_window_ns
     )
     if record.scope == RISK_SCOPE_ACCOUNT:
-        allowed = LIMITS_OF_ACCOUNTS
-    if state.numbers.rule_version < RULES_SHORT_COLLATERAL:
-        allowed &= ~RISK_SHORT_COLLATERAL
+        allowed = known_limits(state.numbers.rule_version)
     if record.fields & ~allowed:
         return &record.fields
     if record.defaults & (~allowed | record.fields) or (record.defaults and not record.scope_id):
@@ -122,17 +119,13 @@ cdef inline const void* bad_risk(const State* state, const RiskRecord* record) n
         return &record.order_rate
     if wrong:
         return &record.cancel_reserve if wrong == 2 else <const void*>&record.rate_window_ns
-    if record.duplicate_window_ns < 0 or record.duplicate_window_ns > LIMIT_WINDOW_MAX_NS:
-        return &record.duplicate_window_ns
-    if record.max_exposure < 0:
-        return &record.max_exposure
-    if record.short_sale > SHORT_SALE_FORBIDDEN:
-        return &record.short_sale
+    if value_out_of_range(record) != NULL:
+        return value_out_of_range(record)
     return &record.short_collateral if is_collateral_bad(state, record) else NULL
 
 
 cdef inline bint is_collateral_bad(const State* state, const RiskRecord* record) noexcept nogil:
-    """Whether the value is invalid, or changes the setting of an account that has open orders."""
+    """Whether the command changes the setting of an account that has open orders."""
     cdef const Limits* tables = state.account_limits
     cdef uint8_t value = record.short_collateral
     cdef uint32_t i = record.scope_id
@@ -140,8 +133,6 @@ cdef inline bint is_collateral_bad(const State* state, const RiskRecord* record)
         value = tables[0].short_collateral
     elif not record.fields & RISK_SHORT_COLLATERAL:
         return False
-    if value > 1:
-        return True
     if i:
         return tables[i].short_collateral != value and state.accounts[i].live_orders != 0
     for i in range(1, state.numbers.account_count + 1):
@@ -165,22 +156,10 @@ cdef inline void set_fields(
             target.used_ns = 0
             target.used_orders = 0
             target.used_cancels = 0
-        target.order_rate = source.order_rate
-        target.cancel_reserve = source.cancel_reserve
-        target.rate_window_ns = source.rate_window_ns
-    if fields & RISK_DUPLICATES:
-        target.duplicate_window_ns = source.duplicate_window_ns
-        if not (keeps_usage and source.duplicate_window_ns):
-            target.first = 0
-            target.count = 0
-    if fields & RISK_OPEN_ORDERS:
-        target.max_open_orders = source.max_open_orders
-    if fields & RISK_EXPOSURE:
-        target.max_exposure = source.max_exposure
-    if fields & RISK_SHORT_SALE:
-        target.short_sale = source.short_sale
-    if fields & RISK_SHORT_COLLATERAL:
-        target.short_collateral = source.short_collateral
+    if fields & RISK_DUPLICATES and not (keeps_usage and source.duplicate_window_ns):
+        target.first = 0
+        target.count = 0
+    copy_limits(target, fields, source)
 
 
 cdef inline void set_account_fields(
@@ -222,14 +201,7 @@ cdef inline void set_risk(State* state, const RiskRecord* record) noexcept nogil
     cdef Limits said
     cdef Account basics
     cdef uint32_t i
-    said.max_exposure = record.max_exposure
-    said.duplicate_window_ns = record.duplicate_window_ns
-    said.rate_window_ns = record.rate_window_ns
-    said.max_open_orders = record.max_open_orders
-    said.order_rate = record.order_rate
-    said.cancel_reserve = record.cancel_reserve
-    said.short_sale = record.short_sale
-    said.short_collateral = record.short_collateral
+    limits_from_record(&said, record)
     basics.max_order_qty = record.max_order_qty
     basics.max_order_value = record.max_order_value
     basics.long_limit = record.long_limit

@@ -7,7 +7,7 @@ from oms._core.layout.types cimport *
 from oms._core.state.day_usage cimport DAY_LIMITS
 from oms._core.state.identities cimport CREDENTIALS, credential_at
 from oms._core.state.ledger cimport Account, position_find
-from oms._core.state.limits cimport Limits
+from oms._core.state.officer_values cimport loosens
 from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport State, grant_of, has_account, has_instrument, session_of
 from oms._core.trading.mass_cancel cimport order_known_as
@@ -139,11 +139,6 @@ cdef inline bint tightens(
     return True
 
 
-cdef inline bint is_no_looser(int64_t limit, int64_t present) noexcept nogil:
-    """Return whether `limit` is at least as tight as `present`, where 0 means no limit."""
-    return present == 0 or (limit != 0 and limit <= present)
-
-
 cdef inline bint tightens_restriction(
     const State* state, const RestrictionRecord* record
 ) noexcept nogil:
@@ -171,15 +166,18 @@ cdef inline bint tightens_basics(
 
 cdef inline bint tightens_risk(const State* state, const RiskRecord* risk) noexcept nogil:
     cdef const Limits* limits = &state.account_limits[risk.scope_id]
-    cdef uint32_t looser = 0
-    if not is_no_looser(risk.max_open_orders, limits.max_open_orders):
-        looser |= RISK_OPEN_ORDERS
-    if not is_no_looser(risk.max_exposure, limits.max_exposure):
-        looser |= RISK_EXPOSURE
-    if risk.short_sale < limits.short_sale:
-        looser |= RISK_SHORT_SALE
-    if risk.short_collateral < limits.short_collateral:
-        looser |= RISK_SHORT_COLLATERAL
+    cdef Limits said
+    cdef int64_t values[LIMIT_VALUES]
+    cdef int64_t present[LIMIT_VALUES]
+    cdef uint64_t looser = 0
+    cdef uint32_t place
+    limits_from_record(&said, risk)
+    values_from_limits(values, &said)
+    values_from_limits(present, limits)
+    for place in range(<uint32_t>LIMIT_VALUES):
+        if loosens(place, values[place], present[place]):
+            looser |= bit_of_value(place)
+    looser &= ~<uint64_t>(RISK_DUPLICATES | RISK_ORDER_RATE)
     # The duplicate window and the order rate must become strictly tighter, because in rule version
     # 9 setting them clears their usage.
     if limits.duplicate_window_ns and risk.duplicate_window_ns <= limits.duplicate_window_ns:
@@ -215,8 +213,8 @@ cdef inline bint tightens_day_limits(
         # looser one.
         return False
     for i in range(<uint32_t>DAY_LIMITS):
-        if record.fields >> i & 1 and not is_no_looser(
-            values[i], state.day_usage.limits[record.account_id].most[i]
+        if record.fields >> i & 1 and loosens(
+            AT_MAX_DAY_LOSS + i, values[i], state.day_usage.limits[record.account_id].most[i]
         ):
             return False
     return record.defaults == 0

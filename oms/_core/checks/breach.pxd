@@ -14,7 +14,6 @@ from oms._core.checks.restriction cimport check_open_order
 from oms._core.layout.types cimport *
 from oms._core.state.directory cimport Instrument, is_above
 from oms._core.state.ledger cimport Account
-from oms._core.state.limits cimport Limits
 from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport State
 from oms._core.state.state_parts cimport CancelTask

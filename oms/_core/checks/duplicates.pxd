@@ -9,7 +9,7 @@ from oms._core.books.link_table cimport LINK_SHAPE
 from oms._core.checks.stop_terms cimport has_limit, is_peg
 from oms._core.layout.types cimport *
 from oms._core.state.hash cimport Hash, hash_end, hash_start, take
-from oms._core.state.limits cimport Limits, Recent, drop_old, is_recent, recent_at
+from oms._core.state.limits cimport Recent, drop_old, is_recent, recent_at
 from oms._core.state.state cimport State, ring_of
 
 

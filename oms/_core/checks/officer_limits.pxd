@@ -8,7 +8,6 @@ from libc.string cimport memcpy
 from oms._core.layout.types cimport *
 from oms._core.state.day_usage cimport DAY_LIMITS
 from oms._core.state.ledger cimport Account
-from oms._core.state.limits cimport Limits
 from oms._core.state.officer_values cimport *
 from oms._core.state.state cimport State
 
@@ -41,14 +40,8 @@ cdef inline void defaults_for(
     sizes.max_order_value = values[1]
     sizes.long_limit = values[2]
     sizes.short_limit = values[3]
-    limits.order_rate = <uint32_t>values[<int>AT_ORDER_RATE]
+    limits_from_values(limits, values)
     limits.cancel_reserve = limits.order_rate - <uint32_t>values[<int>AT_RATE_FOR_ORDERS]
-    limits.rate_window_ns = values[<int>AT_RATE_WINDOW]
-    limits.duplicate_window_ns = values[<int>AT_DUPLICATE_WINDOW]
-    limits.max_open_orders = <uint32_t>values[<int>AT_OPEN_ORDERS]
-    limits.max_exposure = values[<int>AT_EXPOSURE]
-    limits.short_sale = <uint8_t>values[<int>AT_SHORT_SALE]
-    limits.short_collateral = <uint8_t>values[<int>AT_SHORT_COLLATERAL]
 
 
 cdef inline void remember_officer(State* state, uint32_t account_id, uint64_t mask) noexcept nogil:
@@ -105,18 +98,12 @@ cdef inline uint64_t deviating_mask(const State* state, uint32_t account_id) noe
 
 cdef inline void present_values(const State* state, uint32_t id, int64_t* values) noexcept nogil:
     cdef const Limits* limits = &state.account_limits[id]
+    values_from_limits(values, limits)
     values[0] = state.accounts[id].max_order_qty
     values[1] = state.accounts[id].max_order_value
     values[2] = state.accounts[id].long_limit
     values[3] = state.accounts[id].short_limit
-    values[<int>AT_ORDER_RATE] = limits.order_rate
     values[<int>AT_RATE_FOR_ORDERS] = limits.order_rate - limits.cancel_reserve
-    values[<int>AT_RATE_WINDOW] = limits.rate_window_ns
-    values[<int>AT_DUPLICATE_WINDOW] = limits.duplicate_window_ns
-    values[<int>AT_OPEN_ORDERS] = limits.max_open_orders
-    values[<int>AT_EXPOSURE] = limits.max_exposure
-    values[<int>AT_SHORT_SALE] = limits.short_sale
-    values[<int>AT_SHORT_COLLATERAL] = limits.short_collateral
     memcpy(
-        &values[<int>AT_DAY_LIMITS], state.day_usage.limits[id].most, DAY_LIMITS * sizeof(int64_t)
+        &values[<int>AT_MAX_DAY_LOSS], state.day_usage.limits[id].most, DAY_LIMITS * sizeof(int64_t)
     )

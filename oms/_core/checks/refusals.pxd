@@ -30,7 +30,7 @@ from oms._core.layout.types cimport *
 from oms._core.state.day_usage cimport DayLimits
 from oms._core.state.directory cimport Instrument, in_shares, reference_of
 from oms._core.state.ledger cimport Account, Position, held_qty, position_find
-from oms._core.state.limits cimport Limits, bucket_of
+from oms._core.state.limits cimport bucket_of
 from oms._core.state.sessions cimport Session
 from oms._core.state.state cimport State, size_of_table, table_code
 
@@ -98,6 +98,7 @@ cdef inline bint is_measured(uint8_t reason) noexcept nogil:
         or REJECT_PRICE_COLLAR <= reason <= REJECT_CAPACITY
         or reason == REJECT_BAD_MIN_QTY or REJECT_ENTRY_OFF <= reason <= REJECT_RESTRICTED
         or REJECT_RATE_LIMIT <= reason <= REJECT_EXPOSURE_LIMIT or reason == REJECT_DAY_LIMIT
+        or place_of_reason(reason) != LIMIT_VALUES
     )
 
 
@@ -358,6 +359,19 @@ cdef inline void measure_limits(State* state, const Case* case, Refusal* refusal
     elif reason == REJECT_CAPACITY:
         refusal.needed = table_code(state, full_table(state, case))
         refusal.limit = size_of_table(state, full_table(state, case))
+    elif place_of_reason(reason) != LIMIT_VALUES:
+        refusal.limit = declared_limit(state, case, place_of_reason(reason))
+
+
+cdef inline int64_t declared_limit(
+    const State* state, const Case* case, uint32_t place
+) noexcept nogil:
+    """Return the account's value of a limit whose row names a reject reason."""
+    cdef int64_t values[LIMIT_VALUES]
+    values_from_limits(values, &state.account_limits[case.account_id])
+    if bit_of_value(place) & LIMITS_OF_QUANTITIES:
+        return in_shares(case.instrument, values[place])
+    return values[place]
 
 
 cdef inline void measure_rate(State* state, const Case* case, Refusal* refusal) noexcept nogil:

@@ -7,6 +7,7 @@ from libc.stdlib cimport qsort
 
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS
 from oms._core.image.absence_image cimport hash_absence
+from oms._core.image.limits_image cimport hash_appended_limits
 from oms._core.image.officer_image cimport hash_officer
 from oms._core.layout.types cimport *
 from oms._core.state.day_basis_table cimport DayBasis
@@ -17,7 +18,7 @@ from oms._core.state.identities cimport (
     CREDENTIALS, Credential, LongName, SessionTerms, credential_at, has_words,
 )
 from oms._core.state.ledger cimport Account, Position, held_qty
-from oms._core.state.limits cimport Limits, Recent, recent_at
+from oms._core.state.limits cimport Recent, recent_at
 from oms._core.state.sessions cimport (
     BEGAN_NS, LOGIN_OUT_SEQ, MSG_SEQS, Session, numbers_of, session_oldest, session_outcome,
 )
@@ -236,6 +237,7 @@ cdef inline void hash_limits(
     )
     if limits.short_collateral:
         take(hash_, limits.short_collateral)
+    hash_appended_limits(hash_, limits)
     for place in range(limits.count):
         recent = recent_at(
             limits, ring_of(state, account_id), state.capacities.duplicates_max, place

@@ -39,16 +39,4 @@ cdef inline void read_officers(State* state, Reader* reader) noexcept nogil:
                 officer.values[i] = <int64_t>get_up_to(reader, highest_value(i))
         rate = officer.values[<int>AT_ORDER_RATE]
         expect(reader, (rate != 0) <= officer.values[<int>AT_RATE_FOR_ORDERS] <= rate)
-        expect(reader, (rate != 0) == (officer.values[<int>AT_RATE_WINDOW] != 0))
-
-
-cdef inline uint64_t highest_value(uint32_t place) noexcept nogil:
-    if place == AT_ORDER_RATE:
-        return ORDER_RATE_MAX
-    if place == AT_RATE_WINDOW or place == AT_DUPLICATE_WINDOW:
-        return LIMIT_WINDOW_MAX_NS
-    if place == AT_OPEN_ORDERS:
-        return <uint32_t>-1
-    if place == AT_SHORT_SALE:
-        return SHORT_SALE_FORBIDDEN
-    return 1 if place == AT_SHORT_COLLATERAL else INT64_MAX
+        expect(reader, (rate != 0) == (officer.values[<int>AT_RATE_WINDOW_NS] != 0))

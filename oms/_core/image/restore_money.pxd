@@ -8,11 +8,12 @@ from oms._core.admin.currencies cimport is_code
 from oms._core.admin.postings cimport is_money
 from oms._core.admin.risk_admin cimport wrong_of_rate
 from oms._core.books.order_pool cimport FeeTerms, Order
+from oms._core.image.limits_image cimport get_limits
 from oms._core.image.reader cimport Reader, expect, get, get_block, get_money, get_up_to
 from oms._core.image.restore_room cimport reserved_place
 from oms._core.layout.types cimport *
 from oms._core.state.ledger cimport Account, position_find
-from oms._core.state.limits cimport Limits, Recent
+from oms._core.state.limits cimport Recent
 from oms._core.state.state cimport (
     State, balance_of, balances_open, has_account, has_instrument, keyed_count, ring_of, session_of,
     trades_open,
@@ -134,7 +135,7 @@ cdef inline void read_limits(State* state, Reader* reader) noexcept nogil:
     defaults.long_limit = <int64_t>get(reader)
     defaults.short_limit = <int64_t>get(reader)
     for i in range(state.numbers.account_count + 1):
-        read_one(state, reader, &state.account_limits[i], LIMITS_OF_ACCOUNTS)
+        read_one(state, reader, &state.account_limits[i], known_limits(state.numbers.rule_version))
         if not reader.is_sound:
             return
         read_recents(state, reader, i)
@@ -147,17 +148,8 @@ cdef inline void read_one(
     State* state, Reader* reader, Limits* limits, uint32_t fields
 ) noexcept nogil:
     cdef int64_t window
-    get_block(reader, limits, sizeof(Limits))
+    get_limits(reader, limits, fields)
     window = limits.rate_window_ns
-    if state.numbers.rule_version < RULES_SHORT_COLLATERAL:
-        fields &= ~RISK_SHORT_COLLATERAL
-    expect(reader, limits.own & ~fields == 0 and limits.first == 0)
-    expect(reader, limits.short_collateral <= (fields & RISK_SHORT_COLLATERAL != 0))
-    expect(reader, limits.max_exposure >= 0 and limits.short_sale <= SHORT_SALE_FORBIDDEN)
-    expect(
-        reader,
-        limits.duplicate_window_ns >= 0 and limits.duplicate_window_ns <= LIMIT_WINDOW_MAX_NS,
-    )
     expect(
         reader,
         wrong_of_rate(limits.order_rate, limits.cancel_reserve, limits.rate_window_ns) == 0,

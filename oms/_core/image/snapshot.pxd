@@ -22,6 +22,7 @@ from oms._core.image.absence_image cimport write_absences
 from oms._core.image.collateral_image cimport write_sale_prices
 from oms._core.image.day_basis_image cimport write_day_basis
 from oms._core.image.movements_image cimport write_movements
+from oms._core.image.limits_image cimport put_limits
 from oms._core.image.officer_image cimport write_officers
 from oms._core.image.reference_data_image cimport write_isins, write_tick_tables
 from oms._core.image.scales_image cimport write_earlier_scales
@@ -37,7 +38,7 @@ from oms._core.state.directory cimport Instrument
 from oms._core.state.hash cimport folded, mix_lanes
 from oms._core.state.key_table cimport KeptKey, KeyTable, key_at
 from oms._core.state.ledger cimport Account, Position
-from oms._core.state.limits cimport Limits, Recent, recent_at
+from oms._core.state.limits cimport Recent, recent_at
 from oms._core.state.sessions cimport (
     BEGAN_NS, LOGIN_OUT_SEQ, MSG_SEQS, Session, numbers_of, session_oldest, session_outcome,
 )
@@ -199,24 +200,21 @@ cdef inline void write_account(Writer* writer, const Account* account) noexcept 
 cdef inline void write_limits(Writer* writer, const State* state) noexcept nogil:
     """Write the defaults, then each account's limits with its recent orders, then the sessions'."""
     cdef const Recent* ring
-    cdef Limits image
     cdef uint32_t i, place
     put(writer, <uint64_t>state.accounts[0].max_order_qty)
     put(writer, <uint64_t>state.accounts[0].max_order_value)
     put(writer, <uint64_t>state.accounts[0].long_limit)
     put(writer, <uint64_t>state.accounts[0].short_limit)
     for i in range(state.numbers.account_count + 1):
-        image = state.account_limits[i]
-        image.first = 0
-        put_block(writer, &image, sizeof(Limits))
-        for place in range(image.count):
+        put_limits(writer, &state.account_limits[i])
+        for place in range(state.account_limits[i].count):
             ring = recent_at(
                 &state.account_limits[i], ring_of(state, i), state.capacities.duplicates_max,
                 place,
             )
             put_block(writer, ring, sizeof(Recent))
     for i in range(state.numbers.session_count + 1):
-        put_block(writer, &state.session_limits[i], sizeof(Limits))
+        put_limits(writer, &state.session_limits[i])
 
 
 cdef inline void write_sessions(Writer* writer, const State* state) noexcept nogil:

@@ -32,9 +32,6 @@ cdef enum:
     MONEY_SCALE = 4  # price and quantity scale add up to it
     IDENTITY_FACTOR = 16  # a genesis may raise the default maximum to so many times
     CLIENT_ORDER_IDS_MAX = 1000000
-    LIMITS_OF_ACCOUNTS = 8703  # RISK bits
-    LIMITS_OF_SESSIONS = 80
-    LIMITS_OF_SET_LIMITS = 15
 
 # Bits of the gate words (gate.pxd). GATE_DISABLED is GRANT_DISABLED: a grant is its own word.
 cdef enum:

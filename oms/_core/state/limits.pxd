@@ -3,27 +3,12 @@
 Called by the checks, the administration, digest and snapshot. Promises: no other state is needed; 0
 is no limit. `used_...` is the part of a rate that commands have used and time has not restored yet,
 in commands x rate_window_ns: it fits, ORDER_RATE_MAX x LIMIT_WINDOW_MAX_NS is below 2^62.
+oms/messages/limits/c_side.py generates the struct `Limits`.
 """
 
-from libc.stdint cimport int64_t, uint8_t, uint16_t, uint32_t
+from libc.stdint cimport int64_t, uint8_t, uint32_t
 
-from oms._core.layout.types cimport wide
-
-cdef struct Limits:  # 72 bytes
-    int64_t max_exposure  # 10^-4 currency units
-    int64_t duplicate_window_ns
-    int64_t rate_window_ns
-    int64_t used_ns  # when the next two were computed
-    int64_t used_orders
-    int64_t used_cancels
-    uint32_t max_open_orders
-    uint32_t order_rate  # commands in the window
-    uint32_t cancel_reserve  # how many of these only cancels may use
-    uint32_t first  # index of the oldest in the account's ring of recent orders
-    uint32_t count  # recent orders
-    uint16_t own  # RISK bits that do not follow the default
-    uint8_t short_sale
-    uint8_t short_collateral
+from oms._core.layout.types cimport Limits, wide
 
 # A recently accepted order, kept to find repeated ones. 32 bytes.
 cdef struct Recent:

@@ -16,7 +16,6 @@ from oms._core.state.day_usage cimport (
     skip_realised,
 )
 from oms._core.state.ledger cimport Account, position_find
-from oms._core.state.officer_values cimport AT_DAY_LIMITS, DAY_SHIFT
 from oms._core.state.state cimport State, add_event, bad
 from oms._core.trading.auction cimport compare_ids
 from oms._core.trading.day_basis cimport begin_position, book_day_fill, mark_all, update_basis
@@ -118,7 +117,7 @@ cdef inline void follow_day_defaults(
     for i in range(<uint32_t>DAY_LIMITS):
         if fields >> i & 1:
             limits.most[i] = default_for(
-                &state.officers[account_id], AT_DAY_LIMITS + i, usage.limits[0].most[i]
+                &state.officers[account_id], AT_MAX_DAY_LOSS + i, usage.limits[0].most[i]
             )
     usage.limited += has_day_limit(limits)
     if fields & DAY_SETTING_LOSS_FROM_CLOSE:

@@ -5,9 +5,10 @@ from typing import Annotated, Final
 
 from oms.admin.common_fields import Account, Cancel, LongLimit, OrderQty, OrderValue, ShortLimit
 from oms.admin.default_limits import SIZES, reach_notes
-from oms.admin.fields import I64_MAX, U32_MAX, described, nothing_named
+from oms.admin.fields import described, nothing_named
 from oms.admin.instruments import UNSIGNED
 from oms.admin.invalid import usable, wrong
+from oms.admin.limit_values import by_name, limit_field, stored_values
 from oms.admin.missing_prices import holding_warnings
 from oms.admin.names import BLANKS, Names, units
 from oms.admin.new_names import DEFAULT
@@ -23,43 +24,37 @@ from oms.admin.operation import (
     one_step,
 )
 from oms.admin.quantity_limits import allowed_text, unusual_groups
-from oms.admin.short_sales import ShortCollateral, collateral_notes
+from oms.admin.short_sales import collateral_notes
 from oms.admin.wanted import rows_named_by
 from oms.bounds import LIMIT_WINDOW_MAX_NS, ORDER_RATE_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.decimals import to_money
 from oms.messages.directory_parts import Also, RowSelection
-from oms.messages.enums import DayLimit, DaySetting, LimitOption, RiskField, RiskScope, ShortSale
-from oms.messages.limit_views import LimitsView
-from oms.messages.records import RULES_OF_GUARANTEES, RULES_OF_LINKS
-from oms.messages.rule_versions import RULES_SHORT_COLLATERAL
+from oms.messages.enums import LimitOption, RiskField, RiskScope
+from oms.messages.limit_views import NO_LIMITS, LimitsView
+from oms.messages.limits import table
+from oms.messages.limits.row import Limit, Unit, mask_of
+from oms.messages.records import RULES_OF_GUARANTEES
+from oms.messages.rule_versions import RULES_OLDEST
 from oms.messages.trips import trip_of
+from oms.messages.words import NS_PER_MS
 
-_RATE_WINDOW_MS: Final = 1_000
-_MS_NS: Final = 1_000_000
-_MS_MAX: Final = I64_MAX // _MS_NS
-FIELDS: Final = {
-    "max-order-qty": RiskField.MAX_ORDER_QTY,
-    "max-order-value": RiskField.MAX_ORDER_VALUE,
-    "long-limit": RiskField.LONG_LIMIT,
-    "short-limit": RiskField.SHORT_LIMIT,
-    "order-rate": RiskField.ORDER_RATE,
-    "duplicate-window": RiskField.DUPLICATES,
-    "max-open-orders": RiskField.OPEN_ORDERS,
-    "max-exposure": RiskField.EXPOSURE,
-    "short-sale": RiskField.SHORT_SALE,
-    "short-collateral": RiskField.SHORT_COLLATERAL,
-}
-DAY_FIELDS: Final[dict[str, int]] = {
-    "max-day-loss": DayLimit.LOSS,
-    "max-day-value": DayLimit.VALUE,
-    "max-day-fills": DayLimit.FILLS,
-    "day-loss-from-close": DaySetting.LOSS_FROM_CLOSE,
-}
+_RATE_WINDOW_MS: Final = int(table.BY_KEY["rate_window_ms"].configured_default)
+
+
+def _by_option(rows: Iterable[Limit]) -> dict[str, int]:
+    """Return the bit of each limit, by the name that `--follow` has for it."""
+    separate = (row for row in rows if row not in table.OF_RATE[1:])
+    return {row.name.removesuffix("_ns").replace("_", "-"): row.bit for row in separate}
+
+
+FIELDS: Final = _by_option(table.OF_SET_RISK)
+DAY_FIELDS: Final = _by_option(table.IN_DAY)
 # `--follow` also accepts the names of the fields, with hyphens or underscores.
-_OTHER_SPELLINGS: Final = {"duplicate-window-ms": "duplicate-window"}
-_NO_LIMITS: Final = LimitsView(0, 0, 0, 0, 0, 0, 0, 0)
+_OTHER_SPELLINGS: Final = {
+    row.key.replace("_", "-"): name for row in table.LIMITS for name in _by_option([row])
+}
 
 RiskAccount = Annotated[
     str, described("The account to change, or `default` for the defaults of all accounts.")
@@ -67,72 +62,6 @@ RiskAccount = Annotated[
 RiskUser = Annotated[
     str,
     described("The user whose sessions to change, or `default` for the defaults of all sessions."),
-]
-OpenOrders = Annotated[
-    int, described("The maximum number of open orders (0: no limit).", ge=0, le=U32_MAX)
-]
-Exposure = Annotated[
-    str,
-    described(
-        "The maximum total value of open orders, in the venue's first currency (0: no limit).",
-        is_decimal=True,
-    ),
-]
-OrderRate = Annotated[
-    int, described("The rate limit, in requests per rate window (0: no limit).", ge=0, le=U32_MAX)
-]
-CancelReserve = Annotated[
-    int,
-    described(
-        "How many requests of the rate limit are reserved for cancels (new rate limit: 0). The"
-        " cancel of an open order is accepted even without a reserve.",
-        ge=0,
-        le=U32_MAX,
-    ),
-]
-RateWindow = Annotated[
-    int,
-    described(
-        f"The length of the rate window in milliseconds (new rate limit: {_RATE_WINDOW_MS}).",
-        ge=1,
-        le=_MS_MAX,
-    ),
-]
-DuplicateWindow = Annotated[
-    int,
-    described(
-        "Reject an order that repeats another within this many milliseconds (0: no check).",
-        ge=0,
-        le=_MS_MAX,
-    ),
-]
-AllowsShortSale = Annotated[
-    bool, described("Whether short sales are allowed.", flags=("--short-sale/--no-short-sale",))
-]
-DayLoss = Annotated[
-    str,
-    described(
-        "The daily limit on realized loss plus fees, in the venue's first currency (0: no limit).",
-        is_decimal=True,
-    ),
-]
-DayValue = Annotated[
-    str,
-    described(
-        "The daily limit on the value of all fills, in the venue's first currency (0: no limit).",
-        is_decimal=True,
-    ),
-]
-DayFills = Annotated[
-    int, described("The daily limit on the number of fills (0: no limit).", ge=0, le=I64_MAX)
-]
-DayLossFromClose = Annotated[
-    bool,
-    described(
-        "Whether the daily loss is measured from the previous close, and not from the cost of the"
-        " shares.",
-        flags=("--day-loss-from-close/--day-loss-from-cost",),
-    ),
 ]
 Follow = Annotated[
     str,
@@ -203,8 +132,8 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
     """Set rate limits, daily limits and other risk limits.
 
     Specify either --account or --user. Sessions only have --order-rate, with its reserve and
-    window, and --max-open-orders. Omitted limits keep their values. An account that reaches a
-    daily limit can only reduce its positions.
+    window, and --max-open-orders. Omitted limits keep their values. A new rate limit has a window
+    of 1,000 ms and no reserve. An account that reaches a daily limit can only reduce its positions.
 
     Example: oms admin set-risk --account GST --order-rate 100
     """
@@ -213,18 +142,20 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
 
     account: RiskAccount | None = None
     user: RiskUser | None = None
-    max_open_orders: OpenOrders | None = None
-    max_exposure: Exposure | None = None
-    order_rate: OrderRate | None = None
-    cancel_reserve: CancelReserve | None = None
-    rate_window_ms: RateWindow | None = None
-    duplicate_window_ms: DuplicateWindow | None = None
-    short_sale: AllowsShortSale | None = None
-    short_collateral: ShortCollateral | None = None
-    max_day_loss: DayLoss | None = None
-    max_day_value: DayValue | None = None
-    max_day_fills: DayFills | None = None
-    day_loss_from_close: DayLossFromClose | None = None
+    max_open_orders: Annotated[int, limit_field("max_open_orders")] | None = None
+    max_exposure: Annotated[str, limit_field("max_exposure")] | None = None
+    order_rate: Annotated[int, limit_field("order_rate")] | None = None
+    cancel_reserve: Annotated[int, limit_field("cancel_reserve")] | None = None
+    rate_window_ms: Annotated[int, limit_field("rate_window_ms")] | None = None
+    duplicate_window_ms: Annotated[int, limit_field("duplicate_window_ms")] | None = None
+    short_sale: Annotated[bool, limit_field("short_sale")] | None = None
+    short_collateral: Annotated[bool, limit_field("short_collateral")] | None = None
+    max_day_loss: Annotated[str, limit_field("max_day_loss")] | None = None
+    max_day_value: Annotated[str, limit_field("max_day_value")] | None = None
+    max_day_fills: Annotated[int, limit_field("max_day_fills")] | None = None
+    day_loss_from_close: Annotated[bool, limit_field("day_loss_from_close")] | None = None
+    # `make reference` writes the next lines from oms/messages/limits/table.py.
+
     follow: Follow = ""
     cancel: Cancel = False
 
@@ -252,15 +183,13 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
         )
         scope = RiskScope.SESSION if kind == "user" else RiskScope.ACCOUNT
         present = _present_limits(facts, scope, name)
-        others = [self.command(scope, number, now or _NO_LIMITS) for number, now in present.items()]
-        if (others[0].fields | others[0].defaults) & RiskField.SHORT_COLLATERAL:
-            facts.names.require_rules(RULES_SHORT_COLLATERAL)
+        others = [self.command(scope, number, now or NO_LIMITS) for number, now in present.items()]
+        _require_rules(facts, table.OF_SET_RISK, others[0])
         daily = self._day_command(others[0].scope_id)
         if daily.fields or daily.defaults:
             if kind == "user":
                 raise wrong("daily limits require --account", "a user has no daily limits", "user")
-            has_setting = (daily.fields | daily.defaults) & DaySetting.LOSS_FROM_CLOSE
-            facts.names.require_rules(RULES_OF_GUARANTEES if has_setting else RULES_OF_LINKS)
+            _require_rules(facts, table.IN_DAY, daily)
         both: list[ac.SetRisk | ac.SetDayLimits] = [*others, daily]
         commands = [one for one in both if one.fields or one.defaults]
         if not commands:
@@ -277,41 +206,23 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
         notes += holding_warnings(facts, daily)
         return one_step(f"changed the limits of {whose}", *commands, notes=notes)
 
-    def command(self, scope: RiskScope, scope_id: int, now: LimitsView = _NO_LIMITS) -> ac.SetRisk:
+    def command(self, scope: RiskScope, scope_id: int, now: LimitsView = NO_LIMITS) -> ac.SetRisk:
         """Return the command for all but the daily limits. An omitted limit is 0 in it."""
-        rate, reserve, window_ns = self._rate(now)
-        named = (
-            (self.max_order_qty, RiskField.MAX_ORDER_QTY),
-            (self.max_order_value, RiskField.MAX_ORDER_VALUE),
-            (self.long_limit, RiskField.LONG_LIMIT),
-            (self.short_limit, RiskField.SHORT_LIMIT),
-            (self.max_open_orders, RiskField.OPEN_ORDERS),
-            (self.max_exposure, RiskField.EXPOSURE),
-            (rate if self._sets_rate() else None, RiskField.ORDER_RATE),
-            (self.duplicate_window_ms, RiskField.DUPLICATES),
-            (self.short_sale, RiskField.SHORT_SALE),
-            (self.short_collateral, RiskField.SHORT_COLLATERAL),
-        )
-        _check_window(self.duplicate_window_ms, "duplicate_window_ms")
+        rate = dict(zip(table.OF_RATE, self._rate(now), strict=True)) if self._sets_rate() else {}
+        others = [row for row in table.OF_SET_RISK if row not in table.OF_RATE]
+        for row in others:
+            if row.unit is Unit.DURATION:
+                _check_window(getattr(self, row.key), row.key)
+        defaults = sum(FIELDS.get(name, 0) for name in self._names_to_follow())
+        values = rate | stored_values(self, others, units)
         return ac.SetRisk(
             *UNSIGNED,
             scope,
             scope_id,
-            fields=sum(bit for value, bit in named if value is not None),
-            defaults=sum(FIELDS.get(name, 0) for name in self._names_to_follow()),
+            fields=mask_of(values),
+            defaults=defaults,
             options=LimitOption.CANCEL_BREACHES if self.cancel else 0,
-            short_sale=ShortSale.FORBIDDEN if self.short_sale is False else ShortSale.ALLOWED,
-            max_open_orders=self.max_open_orders or 0,
-            order_rate=rate,
-            cancel_reserve=reserve,
-            rate_window_ns=window_ns,
-            duplicate_window_ns=(self.duplicate_window_ms or 0) * _MS_NS,
-            max_exposure=_money(self.max_exposure, "max_exposure"),
-            max_order_qty=self.max_order_qty or 0,
-            max_order_value=_money(self.max_order_value, "max_order_value"),
-            long_limit=self.long_limit or 0,
-            short_limit=self.short_limit or 0,
-            short_collateral=int(self.short_collateral or 0),
+            **by_name(values),
         )
 
     def _sets_rate(self) -> bool:
@@ -319,7 +230,7 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
 
     def _rate(self, now: LimitsView) -> tuple[int, int, int]:
         """Return the rate, its reserve and its window, which the engine only sets together."""
-        if not self._sets_rate() or self.order_rate == 0:
+        if self.order_rate == 0:
             return 0, 0, 0
         rate = self.order_rate or now.order_rate
         if not rate:
@@ -339,30 +250,18 @@ class SetRisk(_Sizes, Operation[Result], frozen=True, kw_only=True):
                 "cancel_reserve",
             )
         _check_window(self.rate_window_ms, "rate_window_ms")
-        window_ns = (self.rate_window_ms or 0) * _MS_NS or now.rate_window_ns
-        return rate, reserve, window_ns or _RATE_WINDOW_MS * _MS_NS
+        window_ns = (self.rate_window_ms or 0) * NS_PER_MS or now.rate_window_ns
+        return rate, reserve, window_ns or _RATE_WINDOW_MS * NS_PER_MS
 
     def _day_command(self, account_id: int) -> ac.SetDayLimits:
         """Return the command for the daily limits.
 
         It is checked here, because the operation must not apply its other limits and then fail.
         """
-        given = (
-            self.max_day_loss,
-            self.max_day_value,
-            self.max_day_fills,
-            self.day_loss_from_close,
-        )
-        bits = DAY_FIELDS.values()
+        defaults = sum(DAY_FIELDS.get(name, 0) for name in self._names_to_follow())
+        values = stored_values(self, table.IN_DAY, _daily_money)
         command = ac.SetDayLimits(
-            *UNSIGNED,
-            account_id,
-            fields=sum(bit for bit, one in zip(bits, given, strict=True) if one is not None),
-            defaults=sum(DAY_FIELDS.get(name, 0) for name in self._names_to_follow()),
-            max_day_loss=_daily_money(self.max_day_loss, "max_day_loss"),
-            max_day_value=_daily_money(self.max_day_value, "max_day_value"),
-            max_day_fills=self.max_day_fills or 0,
-            day_loss_from_close=int(self.day_loss_from_close or 0),
+            *UNSIGNED, account_id, mask_of(values), defaults, **by_name(values)
         )
         if command.defaults & (command.fields if account_id else ~0):
             raise wrong(
@@ -434,17 +333,22 @@ def _notes_on_officers(facts: Facts, risk: ac.SetRisk, daily: ac.SetDayLimits) -
 
 
 def _check_window(milliseconds: int | None, field: str) -> None:
-    if (milliseconds or 0) * _MS_NS > LIMIT_WINDOW_MAX_NS:
+    if (milliseconds or 0) * NS_PER_MS > LIMIT_WINDOW_MAX_NS:
         raise wrong(f"invalid --{field.replace('_', '-')}", "it must be at most one hour", field)
 
 
-def _money(text: str | None, field: str) -> int:
-    return 0 if text is None else units(text, field)
+def _require_rules(
+    facts: Facts, rows: Iterable[Limit], command: ac.SetRisk | ac.SetDayLimits
+) -> None:
+    named = command.fields | command.defaults
+    since = max((row.since for row in rows if row.bit & named), default=RULES_OLDEST)
+    if since > RULES_OLDEST:
+        facts.names.require_rules(since)
 
 
-def _daily_money(text: str | None, field: str) -> int:
+def _daily_money(text: str, field: str) -> int:
     with usable("invalid daily limit", field):
-        return 0 if text is None else to_money(text, "--" + field.replace("_", "-"))
+        return to_money(text, "--" + field.replace("_", "-"))
 
 
 def account_read(names: Names, account_id: int) -> Read:

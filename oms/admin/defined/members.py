@@ -1,13 +1,13 @@
 """The operations that add participants, accounts and traders."""
 
 from collections.abc import Iterable, Sequence
-from typing import Annotated
+from typing import Annotated, Final
 
 import msgspec
 from msgspec import Meta
 
 from oms.admin.capacity import position_reads
-from oms.admin.common_fields import ORDER_QTY_HELP, LongLimit, OrderValue, ShortLimit
+from oms.admin.common_fields import LongLimit, OrderValue, ShortCollateral, ShortLimit
 from oms.admin.default_limits import SIZES, default_sizes
 from oms.admin.defined.limits import unit_notes
 from oms.admin.defined.users import (
@@ -29,7 +29,7 @@ from oms.admin.names import BLANKS, Names, quantity_of
 from oms.admin.new_names import account_names, check_new_name, default_account_name, likely_accounts
 from oms.admin.operation import About, Facts, Operation, Plan, Prepared, Read, Result, Step
 from oms.admin.passwords import prepare_password
-from oms.admin.short_sales import ShortCollateral, collateral_notes
+from oms.admin.short_sales import collateral_notes
 from oms.admin.wanted import rows_named_by
 from oms.bounds import FIRM_BYTES, MONEY_MAX, USER_NAME_BYTES_MAX
 from oms.config import AccountConfig, AccountLimitsConfig
@@ -38,8 +38,10 @@ from oms.messages import link, views
 from oms.messages.decimals import quantity_text, to_money, to_text
 from oms.messages.directory_parts import Also, RowSelection, counts_of
 from oms.messages.enums import RiskField, RiskScope
+from oms.messages.limits import table
 from oms.messages.rule_versions import RULES_SHORT_COLLATERAL
 
+_ORDER_QTY_HELP: Final = table.help_of(table.BY_NAME["max_order_qty"])
 Cash = Annotated[
     str, described("The initial cash, in the venue's first currency.", is_decimal=True)
 ]
@@ -118,7 +120,7 @@ class AddAccount(Operation[AccountAdded], frozen=True, kw_only=True):
         str, described("The name or number of the participant that owns the account.")
     ]
     cash: Cash = "0"
-    max_order_qty: Annotated[int, described(ORDER_QTY_HELP, ge=1, le=I64_MAX)] | None = None
+    max_order_qty: Annotated[int, described(_ORDER_QTY_HELP, ge=1, le=I64_MAX)] | None = None
     max_order_value: OrderValue | None = None
     long_limit: LongLimit | None = None
     short_limit: ShortLimit | None = None

@@ -14,6 +14,8 @@ from oms.messages import views
 from oms.messages.decimals import to_text
 from oms.messages.enums import DayLimit, DaySetting, RiskField, ShortSale
 from oms.messages.limit_views import DayLimitsView, LimitsView
+from oms.messages.limits.row import Limit, Unit
+from oms.messages.limits.table import APPENDED
 
 _BLANKS = "\0 "
 _MS_NS = 1_000_000
@@ -133,7 +135,22 @@ def limits_rows(limits: LimitsView) -> list[tuple[str, str, str]]:
     if limits.short_collateral or limits.own & RiskField.SHORT_COLLATERAL:
         setting = "required" if limits.short_collateral else "none"
         rows.append(("short collateral", setting, RiskField.SHORT_COLLATERAL))
-    return [(name, text, _origin(limits, bit)) for name, text, bit in rows]
+    appended = [
+        (row.key.replace("_", " "), _appended_text(row, value), row.bit)
+        for row in APPENDED
+        if (value := getattr(limits, row.name)) or limits.own & row.bit
+    ]
+    return [(name, text, _origin(limits, bit)) for name, text, bit in (*rows, *appended)]
+
+
+def _appended_text(row: Limit, value: int) -> str:
+    if not value:
+        return "none"
+    if row.unit is Unit.DURATION:
+        return f"{value / _MS_NS:g}"
+    if row.unit is Unit.MONEY:
+        return to_text(value)
+    return "on" if row.is_boolean else f"{value:,}"
 
 
 def day_limit_rows(day: DayLimitsView, *, has_usage: bool) -> list[tuple[str, str, str]]:
