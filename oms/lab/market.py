@@ -33,7 +33,7 @@ from oms.lab.paths import LabPaths, NoTraders
 from oms.lab.robots import make_a_market
 from oms.lab.user_path import user_path
 from oms.lab.venue import Venue, open_venue
-from oms.lab.wire import Wire, read_latency
+from oms.lab.wire import Latency, Wire, read_latency
 from oms.messages.views import AccountView, BookView, print_with_scale
 from oms.runtime.memory_limit import ReportingMemory
 from oms.testvenue.faults.queue import FaultQueue
@@ -204,9 +204,9 @@ class Market(FaultInjection):
             MemoryError: The system has refused memory, for example because of `ulimit -v`.
         """
         with ReportingMemory():
-            from oms.lab.backtest.read_day import read_day  # noqa: PLC0415 - it is a market itself
+            from oms.lab.backtest.recorded import RecordedDay  # noqa: PLC0415 - it is a subclass
 
-            return read_day(
+            return RecordedDay.read(
                 recording, symbol=symbol, latency_ms=latency_ms, at=at, tick=tick,
                 time_zone=time_zone, maker_bps=maker_bps, taker_bps=taker_bps, lot=lot,
                 multiplier=multiplier, inverse=inverse, maker_fee=maker_fee, taker_fee=taker_fee,
@@ -571,10 +571,20 @@ class Market(FaultInjection):
         Raises:
             QuorateError: The log cannot be read, or does not cover the time `at`.
         """
-        from oms.lab.past_market import PastMarket  # noqa: PLC0415 - it is a market itself
-
+        market = Market.__new__(Market)
         with ReportingMemory():
-            return PastMarket(user_path(log), at)
+            market._use_log(user_path(log), at)  # noqa: SLF001 - it is of this class
+        return market
+
+    def _use_log(self, path: Path, at: str | None, date: int = 0) -> int:
+        """Take the state of a log at a time of `date` or of its last day, and return that time."""
+        from oms.lab.past import Past  # noqa: PLC0415 - few markets need the readers of logs
+
+        past = Past(path)
+        self._saved_description, self.config = past.description, past.config
+        self._latency, until_ns = Latency(), past.until_ns(at, date)
+        self._use_venue(past.open(until_ns)[0])
+        return until_ns
 
     def connect(self, _address: tuple[str, int], *, has_others: bool) -> Wire:
         """Open an in-memory connection. The client library calls this instead of opening a socket.

@@ -23,7 +23,7 @@ from oms.admin.trading_day import zone
 from oms.backup import followed
 from oms.backup.kept import FILE, damaged, read_backup
 from oms.bounds import EVENT_BYTES
-from oms.config import SettingsError
+from oms.config import SettingsError, VenueConfig
 from oms.datadir.folder import load_node, open_folder
 from oms.errors import InvalidArgument, StorageError
 from oms.history.log_files import LogFile, numbered
@@ -77,6 +77,18 @@ class Past:
         self.first_ns = Tape(self.data).next_ns
         self._last = Engine(is_embedded=True)
         self._last.restore(self._moments[-1].state)
+
+    @property
+    def config(self) -> VenueConfig:
+        """The configuration of a market that is opened from the log. It has only the time zone."""
+        time_zone = self.description.time_zone
+        return VenueConfig(
+            instruments=[], participants=[], accounts=[], users=[], time_zone=time_zone
+        )
+
+    def until_ns(self, at: str | None, date: int = 0) -> int:
+        """Like `moment_ns`, but without a time it is later than the whole log."""
+        return FOREVER_NS if at is None else self.moment_ns(at, date)
 
     def moment_ns(self, at: str, date: int = 0) -> int:
         """A time of day on a date, or on the last trading date. Raises: SettingsError."""

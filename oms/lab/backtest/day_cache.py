@@ -23,7 +23,7 @@ from oms.lab.user_path import user_path
 from oms.replay.progress import Bar
 from oms.runtime.output_files import replaced_file
 
-_USER_FRAME: Final = 5  # The callers are `prepare_day`, `read_day` and `Market.day`.
+_USER_FRAME: Final = 5  # The callers are `prepare_day`, `RecordedDay.read` and `Market.day`.
 
 
 def cached_day(

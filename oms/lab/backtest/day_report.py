@@ -4,7 +4,7 @@ import math
 from collections.abc import Sequence
 from dataclasses import dataclass, field, fields
 from decimal import Decimal
-from typing import Final, Protocol
+from typing import Protocol
 
 import numpy as np
 
@@ -13,18 +13,11 @@ from oms.history.contract_values import CONTRACT_DECIMALS
 from oms.lab.backtest.agreement import Agreement
 from oms.lab.backtest.day_state import DayState
 from oms.lab.backtest.outcomes import Outcomes
+from oms.lab.backtest.strategy_effects import different_in, strategy_warnings
 from oms.lab.backtest.terms import Terms
 from oms.lab.backtest.valuation import Ledger
 from oms.lab.backtest.wrong_data import accepted_alarms
-from oms.lab.tape import (
-    Rows,
-    best_of,
-    different_share,
-    fills_of,
-    other_best_of,
-    rejections_of,
-    trips_of,
-)
+from oms.lab.tape import Rows, fills_of, rejections_of, trips_of
 from oms.messages.decimals import in_own_context
 from oms.messages.event_records import unpack_event
 from oms.messages.printing import object_text
@@ -33,8 +26,6 @@ from oms.messages.words import EXACT_REFUSALS
 from oms.replay.packets import Integers
 from oms.replay.units import Units, decimal_text
 lazy from oms.lab.backtest.run import Run
-
-DIFFERENT_SHARE_MAX: Final = 0.05  # of the time; beyond, the result is about another market
 
 
 class ContractUnits(Units, frozen=True):
@@ -193,22 +184,6 @@ def attach_run(report: Report, run: Run) -> None:
     object.__setattr__(report, "_run", run)
 
 
-def strategy_warnings(
-    rejected: int, first_reason: str, trips: Sequence[str], different: float
-) -> list[str]:
-    texts = []
-    if rejected:
-        count = "1 order was" if rejected == 1 else f"{rejected:,} orders were"
-        texts.append(f"{count} rejected, the first with {first_reason}")
-    texts += trips
-    if different > DIFFERENT_SHARE_MAX:
-        texts.append(
-            f"your orders changed the market {different:.1%} of the time, so the result is "
-            "unreliable"
-        )
-    return texts
-
-
 def _trimmed(number: str) -> str:
     """A decimal number with two decimal places, or as many more as it needs."""
     whole, _, fraction = number.partition(".")
@@ -259,18 +234,6 @@ def _money_of(
         symbol = one.instrument.symbol
         profit += one.exact_worth(positions[symbol], Decimal(midpoints[symbol]))
     return math.floor(profit * scale), math.ceil(ledger.fees * scale), units
-
-
-def different_in(day: DayState) -> float:
-    """`Report.different`, which needs no log."""
-    venue, tape, undisturbed, different = day.venue, day.tape, day.undisturbed, 0.0
-    venue.engine.play(tape, 0)  # this notes the best prices after the strategy's last order
-    period = undisturbed.start_ns, min(venue.now_ns, undisturbed.end_ns)
-    for number in (one.instrument.instrument_id for one in day.contracts):
-        is_first = number == tape.instrument_id
-        best = best_of(tape) if is_first else other_best_of(tape.other_best, number)
-        different = max(different, different_share(best, undisturbed.best(number), *period))
-    return different
 
 
 def _trips(day: DayState, events: bytes | bytearray, account_ids: Integers) -> tuple[str, ...]:

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from oms._core.engine import Seat, Tape
+from oms.lab.backtest.day_venue import DayInstrument
 from oms.lab.backtest.midpoints import Midpoints
 from oms.lab.backtest.timeline import Timeline
 from oms.lab.backtest.undisturbed import Undisturbed
@@ -30,6 +31,10 @@ class DayState(NamedTuple):
     def seat(self) -> Seat:
         assert self.tape.seat is not None, "the day has a strategy"
         return self.tape.seat
+
+    @property
+    def instruments(self) -> tuple[DayInstrument, ...]:
+        return tuple(one.instrument for one in self.contracts)
 
     def midpoints(self, instrument_id: int) -> Midpoints:
         return self.undisturbed.midpoints(instrument_id, self.tape)

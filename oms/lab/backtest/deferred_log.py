@@ -6,19 +6,17 @@ fork of the day give the log that the run would have written. The strategy is no
 """
 
 from functools import cached_property
-from typing import TYPE_CHECKING
 
+from oms.admin.samples import GUEST
+from oms.lab.backtest.playable import Playable
 from oms.lab.backtest.runner import REST_STEP_S, Record
 from oms.replay.lobster import NS
 
-if TYPE_CHECKING:
-    from oms.lab.backtest.recorded import RecordedDay
 
-
-class DeferredLog:
+class DeferredLog[Day: Playable]:
     """`start` is a fork of the day from before the run, and the run has kept its commands."""
 
-    def __init__(self, start: RecordedDay, record: Record) -> None:
+    def __init__(self, start: Day, record: Record[Day]) -> None:
         self._start, self._engine = start, start.internals.venue.engine
         self._snapshot = self._engine.snapshot()
         self._engine.abandon()  # An engine reserves far more address space than its snapshot has.
@@ -26,17 +24,17 @@ class DeferredLog:
         self._end_ns = record.end_ns
 
     @cached_property
-    def day(self) -> RecordedDay:
+    def day(self) -> Day:
         """The day after the run, with its log."""
         self._engine.restore(self._snapshot, is_short_lived=True)
         try:
             day = self._start.fork()  # An interrupted attempt can be repeated.
         finally:
             self._engine.abandon()
-        s, venue = day.strategy(), day.internals.venue
+        s, venue = day.seated(GUEST, log=True, is_kept=False), day.internals.venue
         day.internals.seat.resend(self._commands)
         # The venue takes the snapshots for `why` between steps.
-        while not day.is_over:
+        while not day.internals.tape.is_over:
             until_ns = min(day.internals.tape.next_ns + REST_STEP_S * NS, self._end_ns)
             s.step(ns=max(until_ns - venue.now_ns, 1))
         if venue.now_ns < self._end_ns:

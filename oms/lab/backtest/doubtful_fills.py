@@ -4,13 +4,14 @@ Called by `run_of.py`. The fills and orders have the columns of `runner.Record`.
 """
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import numpy as np
 
 from oms.errors import InvalidArgument
 from oms.history.contract_values import BPS
 from oms.lab.backtest.closures import CURRENT_NS_MIN
+from oms.lab.backtest.day_state import DayState
 from oms.lab.backtest.day_venue import DayInstrument
 from oms.lab.backtest.valuation import Contract
 from oms.lab.performance import CANCELED, is_self_trade
@@ -20,15 +21,12 @@ from oms.replay.columns import Mask
 from oms.replay.edges import edge_prices, is_beyond_edge
 from oms.replay.packets import Integers
 
-if TYPE_CHECKING:
-    from oms.lab.backtest.recorded import RecordedDay
-
 SAME_MOMENT_NS: Final = (
     1_000_000  # The entries of one change of the phase follow each other closely.
 )
 
 
-def fill_warnings(day: RecordedDay, fills: Rows, orders: Rows) -> list[str]:
+def fill_warnings(day: DayState, fills: Rows, orders: Rows) -> list[str]:
     is_own = is_self_trade(fills)
     texts = []
     if count := int(is_own.sum()) // 2:
@@ -36,7 +34,7 @@ def fill_warnings(day: RecordedDay, fills: Rows, orders: Rows) -> list[str]:
             f"your orders traded with each other {_counted(count, 'time')}; turnover and markouts "
             "leave these fills out, but the profit includes their fees and rebates"
         )
-    for contract in day.internals.contracts:
+    for contract in day.contracts:
         one = contract.instrument
         others = fills[~is_own & (fills["instrument_id"] == one.instrument_id)]
         texts += _canceled_at_gaps(day, one, orders)
@@ -55,37 +53,36 @@ def fill_warnings(day: RecordedDay, fills: Rows, orders: Rows) -> list[str]:
 
 
 def _before_the_snapshot(
-    day: RecordedDay, instrument: DayInstrument, fills: Rows, orders: Rows
+    day: DayState, instrument: DayInstrument, fills: Rows, orders: Rows
 ) -> list[str]:
     """Find the fills of orders that took or joined a book which was still incomplete."""
-    snapshot_ns = day.internals.timelines[instrument.instrument_id].snapshot_ns
+    snapshot_ns = day.timelines[instrument.instrument_id].snapshot_ns
     count = int(np.isin(fills["id"], orders["id"][orders["time_ns"] < snapshot_ns]).sum())
     if not count:
         return []
     text = (
         f"{_counted(count, 'fill')} came from orders that arrived before the first snapshot of "
-        f"{instrument.symbol} at {_time_text(day, snapshot_ns)}, when the book was incomplete"
+        f"{instrument.symbol} at {day.time_text(snapshot_ns)}, when the book was incomplete"
     )
     return [text]
 
 
-def _check_after_the_end(day: RecordedDay, instrument: DayInstrument, fills: Rows) -> None:
+def _check_after_the_end(day: DayState, instrument: DayInstrument, fills: Rows) -> None:
     """Only the market of a log stays open, because its tape is the unchanged log."""
-    state = day.internals
-    end_ns = state.timelines[instrument.instrument_id].end_ns
-    is_late = fills["time_ns"] > end_ns + state.latency.to_venue_ns + CURRENT_NS_MIN
-    if is_late.any() and not state.tape.forms:
+    end_ns = day.timelines[instrument.instrument_id].end_ns
+    is_late = fills["time_ns"] > end_ns + day.latency.to_venue_ns + CURRENT_NS_MIN
+    if is_late.any() and not day.tape.forms:
         raise InvalidArgument(
             what=f"{_counted(int(is_late.sum()), 'fill')} took place after the end of the log, so "
             "the backtest has no result",
-            why=f"the log has no prices of {instrument.symbol} after {_time_text(day, end_ns)}",
+            why=f"the log has no prices of {instrument.symbol} after {day.time_text(end_ns)}",
             do="send no order once `s.step` has returned False or `day.is_over` is true",
             read="docs/reference/backtest-orders.md, When the market is closed",
         )
 
 
-def _canceled_at_gaps(day: RecordedDay, instrument: DayInstrument, orders: Rows) -> list[str]:
-    gaps_ns = day.internals.timelines[instrument.instrument_id].gaps_ns
+def _canceled_at_gaps(day: DayState, instrument: DayInstrument, orders: Rows) -> list[str]:
+    gaps_ns = day.timelines[instrument.instrument_id].gaps_ns
     if not gaps_ns:
         return []
     is_own = (orders["instrument_id"] == instrument.instrument_id) & (orders["state"] == CANCELED)
@@ -94,17 +91,15 @@ def _canceled_at_gaps(day: RecordedDay, instrument: DayInstrument, orders: Rows)
         return []
     text = (
         f"a gap in the recording of {instrument.symbol} canceled {_counted(len(ended_ns), 'order')}"
-        f", first at {_time_text(day, int(ended_ns.min()))}; whether the market would have filled "
+        f", first at {day.time_text(int(ended_ns.min()))}; whether the market would have filled "
         "such an order is unknown"
     )
     return [text]
 
 
-def _after_gaps(
-    day: RecordedDay, instrument: DayInstrument, fills: Rows, orders: Rows
-) -> list[str]:
+def _after_gaps(day: DayState, instrument: DayInstrument, fills: Rows, orders: Rows) -> list[str]:
     """Find the orders that waited through a gap, and were filled when it ended."""
-    timeline = day.internals.timelines[instrument.instrument_id]
+    timeline = day.timelines[instrument.instrument_id]
     if not timeline.reopenings_ns:
         return []
     fills = fills[_is_at(timeline.reopenings_ns, fills["time_ns"])]
@@ -115,19 +110,19 @@ def _after_gaps(
         return []
     text = (
         f"{_counted(len(times_ns), 'fill')} had the first price after a gap in the recording of "
-        f"{instrument.symbol}, first at {_time_text(day, int(times_ns[0]))}; the market may have "
+        f"{instrument.symbol}, first at {day.time_text(int(times_ns[0]))}; the market may have "
         "filled such an order during the gap, at its limit"
     )
     return [text]
 
 
-def _in_moved_auctions(day: RecordedDay, instrument: DayInstrument, fills: Rows) -> list[str]:
+def _in_moved_auctions(day: DayState, instrument: DayInstrument, fills: Rows) -> list[str]:
     """Find the fills of an auction whose price was beyond the recorded best price."""
-    auctions_ns = day.internals.timelines[instrument.instrument_id].auctions_ns
+    auctions_ns = day.timelines[instrument.instrument_id].auctions_ns
     if not auctions_ns:
         return []
     fills = fills[_is_at(auctions_ns, fills["time_ns"]) & (fills["is_passive"] == 0)]
-    best = day.internals.undisturbed.best(instrument.instrument_id)
+    best = day.undisturbed.best(instrument.instrument_id)
     best = best.take(np.searchsorted(best["time_ns"], fills["time_ns"], "right") - 1, mode="clip")
     opposite = np.where(fills["side"] > 0, best["ask"], best["bid"])
     times_ns = fills["time_ns"][fills["side"] * (fills["price"] - opposite) > 0]
@@ -135,7 +130,7 @@ def _in_moved_auctions(day: RecordedDay, instrument: DayInstrument, fills: Rows)
         return []
     text = (
         f"{_counted(len(times_ns), 'fill')} had the price of an auction in {instrument.symbol} "
-        f"that your orders moved, first at {_time_text(day, int(times_ns[0]))}; the real auction "
+        f"that your orders moved, first at {day.time_text(int(times_ns[0]))}; the real auction "
         "may have had more quantity"
     )
     return [text]
@@ -148,9 +143,9 @@ def _is_at(moments_ns: Sequence[int], times_ns: Integers) -> Mask:
     return np.asarray((since_ns >= 0) & (since_ns < SAME_MOMENT_NS))
 
 
-def _after_flagged_gaps(day: RecordedDay, instrument: DayInstrument, fills: Rows) -> list[str]:
+def _after_flagged_gaps(day: DayState, instrument: DayInstrument, fills: Rows) -> list[str]:
     """Find the fills between a gap that the vendor has flagged and the next snapshot."""
-    bounds_ns = day.internals.timelines[instrument.instrument_id].flagged_gaps_ns
+    bounds_ns = day.timelines[instrument.instrument_id].flagged_gaps_ns
     if not bounds_ns:
         return []
     times_ns = fills["time_ns"][np.searchsorted(bounds_ns, fills["time_ns"]) % 2 == 1]
@@ -159,23 +154,21 @@ def _after_flagged_gaps(day: RecordedDay, instrument: DayInstrument, fills: Rows
     text = (
         f"{_counted(len(times_ns), 'fill')} took place after a flagged gap in the recording of "
         f"{instrument.symbol} and before the next snapshot, first at "
-        f"{_time_text(day, int(times_ns[0]))}"
+        f"{day.time_text(int(times_ns[0]))}"
     )
     return [text]
 
 
-def _across_rolls(
-    day: RecordedDay, instrument: DayInstrument, fills: Rows, orders: Rows
-) -> list[str]:
+def _across_rolls(day: DayState, instrument: DayInstrument, fills: Rows, orders: Rows) -> list[str]:
     """Find the first roll that a position was carried across, or an order that then filled."""
-    for roll_ns in day.internals.timelines[instrument.instrument_id].rolls_ns:
+    for roll_ns in day.timelines[instrument.instrument_id].rolls_ns:
         is_before = fills["time_ns"] < roll_ns
         position = (fills["side"] * fills["qty"])[is_before].sum()
         is_carried = np.isin(fills["id"][~is_before], orders["id"][orders["time_ns"] < roll_ns])
-        if roll_ns <= day.internals.venue.now_ns and (position or is_carried.any()):
+        if roll_ns <= day.venue.now_ns and (position or is_carried.any()):
             text = (
                 f"{'a position' if position else 'an order that filled later'} was open when "
-                f"{instrument.symbol} rolled to another contract at {_time_text(day, roll_ns)}, so "
+                f"{instrument.symbol} rolled to another contract at {day.time_text(roll_ns)}, so "
                 "the profit includes the price difference between the contracts"
             )
             return [text]
@@ -183,10 +176,10 @@ def _across_rolls(
 
 
 def _beyond_the_depth(
-    day: RecordedDay, instrument: DayInstrument, fills: Rows, orders: Rows
+    day: DayState, instrument: DayInstrument, fills: Rows, orders: Rows
 ) -> list[str]:
     """Find the fills of orders that joined or took a level which the data did not show."""
-    edges = day.internals.timelines[instrument.instrument_id].edges
+    edges = day.timelines[instrument.instrument_id].edges
     if edges is None:
         return []
     orders = orders[orders["instrument_id"] == instrument.instrument_id]
@@ -199,7 +192,7 @@ def _beyond_the_depth(
     text = (
         f"{_counted(len(times_ns), 'fill')} had a price beyond the levels that the recording of "
         f"{instrument.symbol} showed when the order arrived, first at "
-        f"{_time_text(day, int(times_ns[0]))}; the quantity that was waiting there is unknown"
+        f"{day.time_text(int(times_ns[0]))}; the quantity that was waiting there is unknown"
     )
     if _has_taken_edge_before(edges, fills, fills[has_taken & (fills["is_passive"] == 0)]):
         text += (
@@ -221,10 +214,10 @@ def _has_taken_edge_before(edges: Rows, fills: Rows, beyond: Rows) -> bool:
     )
 
 
-def _with_other_shares(day: RecordedDay, instrument: DayInstrument) -> list[str]:
+def _with_other_shares(day: DayState, instrument: DayInstrument) -> list[str]:
     place = instrument.instrument_id - 1
-    before = day.internals.as_opened[place]
-    now = day.internals.venue.engine.directory().instruments[place]
+    before = day.as_opened[place]
+    now = day.venue.engine.directory().instruments[place]
     if (before.new_shares, before.old_shares) != (now.new_shares, now.old_shares):
         change = "a split"
     elif before.quantity_scale != now.quantity_scale:
@@ -259,7 +252,3 @@ def _with_other_fees(contract: Contract, fills: Rows) -> list[str]:
 
 def _counted(count: int, noun: str) -> str:
     return f"{count:,} {noun}{'s' * (count != 1)}"
-
-
-def _time_text(day: RecordedDay, time_ns: int) -> str:
-    return day.internals.time_text(time_ns)

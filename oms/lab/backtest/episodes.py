@@ -25,7 +25,7 @@ class Episodes:
         """Raises: ValueError if the rest of the recording is shorter than an episode."""
         first = day.fork()
         with ReportingMemory():
-            self._instruments = priced_instruments(day)
+            self._instruments = priced_instruments(day.internals)
         priced_ns = max(
             (int(one.best["time_ns"][:1].sum()) for one in self._instruments), default=0
         )

@@ -2,16 +2,16 @@
 
 Opening converts nothing, so a sweep can open one day with many sets of terms. Its cost does not
 depend on the length of the recording, except that `at` replays the messages before that time.
-The caller passes the class of the day, because `RecordedDay.sweep` depends on this module.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from decimal import Decimal
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, NamedTuple, cast
+from typing import Final, NamedTuple, cast
 
 from oms._core.engine import Tape
 from oms.lab.backtest.day_arguments import fee_bps, invalid
+from oms.lab.backtest.day_parts import DayParts
 from oms.lab.backtest.prepared_day import PreparedDay
 from oms.lab.backtest.read_log import read_log
 from oms.lab.backtest.start import refuse_ambiguous
@@ -20,10 +20,8 @@ from oms.lab.backtest.undisturbed import Undisturbed
 from oms.lab.backtest.wrong_data import accepted_names, refuse_wrong_data
 from oms.lab.past import moment_of
 from oms.lab.steps import forms_of
+from oms.lab.venue import Venue
 from oms.lab.wire import read_latency
-
-if TYPE_CHECKING:
-    from oms.lab.backtest.recorded import RecordedDay
 
 OPENING_TERMS: Final = ("latency_ms", "at", "accept", *MONEY_TERMS)
 
@@ -45,29 +43,23 @@ class Origin(NamedTuple):
     state: tuple[int, ...]
 
 
-def open_as(
-    kind: type[RecordedDay], prepared: PreparedDay | LogDay, **terms: object
-) -> RecordedDay:
-    """Open the day with any of `OPENING_TERMS`. Raises: InvalidArgument, ValueError."""
+def open_parts(prepared: PreparedDay | LogDay, terms: Mapping[str, object]) -> DayParts:
+    """Apply any of `OPENING_TERMS`. Raises: InvalidArgument, ValueError."""
     latency_ms, at, money = checked_terms(terms)
     if isinstance(prepared, LogDay):
         fees = {f"{role}_bps": fee or None for role, fee in _fees(money).items()}
         refuse_for_a_log(money | fees | {"accept": terms.get("accept") or None})
-        day = read_log(kind, prepared.path, prepared.symbol, latency_ms, at)
-    else:
-        refuse_wrong_data(prepared.agreements, accepted_names(terms.get("accept")))
-        day = _open_recording(kind, prepared, latency_ms, at, money)
-    day._origin = Origin(prepared, terms, _state_of(day))  # noqa: SLF001 - only this module uses it
-    return day
+        return read_log(prepared.path, prepared.symbol, latency_ms, at)
+    refuse_wrong_data(prepared.agreements, accepted_names(terms.get("accept")))
+    return _open_recording(prepared, latency_ms, at, money)
 
 
-def reopen(day: RecordedDay, **terms: object) -> RecordedDay:
-    """Open a day again, with some of its terms replaced. Raises: InvalidArgument, ValueError."""
-    origin = day._origin  # noqa: SLF001 - only this module uses it
-    if origin is None or origin.state != _state_of(day):
-        why = f"{', '.join(terms)} cannot vary, because the day has changed since it was loaded"
+def unchanged_origin(origin: Origin | None, venue: Venue, names: Iterable[str]) -> Origin:
+    """Return the origin of a day whose terms `names` are to vary. Raises: InvalidArgument."""
+    if origin is None or origin.state != state_of(venue):
+        why = f"{', '.join(names)} cannot vary, because the day has changed since it was loaded"
         raise invalid(why, "use a day directly from Market.day, with at= for a later start")
-    return open_as(type(day), origin.prepared, **{**origin.terms, **terms})
+    return origin
 
 
 def checked_terms(terms: Mapping[str, object]) -> tuple[Latency, str | None, dict[str, object]]:
@@ -92,12 +84,8 @@ def refuse_for_a_log(options: Mapping[str, object]) -> None:
 
 
 def _open_recording(
-    kind: type[RecordedDay],
-    prepared: PreparedDay,
-    latency_ms: Latency,
-    at: str | None,
-    money: Mapping[str, object],
-) -> RecordedDay:
+    prepared: PreparedDay, latency_ms: Latency, at: str | None, money: Mapping[str, object]
+) -> DayParts:
     plan = prepared.plan
     terms = terms_of(plan.listed, plan.units, money)
     venue, config = plan.open(_fees(money))
@@ -122,7 +110,7 @@ def _open_recording(
         agreements=prepared.agreements,
     )
     instruments = tuple(one.instrument for one in plan.listed)
-    return kind(
+    return DayParts(
         venue, tape, config, latency_ms, instruments, undisturbed, plan.units, terms=terms,
         timelines=prepared.timelines,
     )  # fmt: skip
@@ -134,6 +122,5 @@ def _fees(money: Mapping[str, object]) -> dict[str, Decimal]:
     }
 
 
-def _state_of(day: RecordedDay) -> tuple[int, ...]:
-    venue = day.internals.venue
+def state_of(venue: Venue) -> tuple[int, ...]:
     return venue.now_ns, venue.engine.last_timestamp_ns, venue.engine.event_seq

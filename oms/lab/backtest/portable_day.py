@@ -3,14 +3,12 @@
 The copy has the day's state and recording, but not its log, so it serves only runs without a log.
 """
 
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from oms._core.engine import Tape
+from oms.lab.backtest.playable import Playable
 from oms.lab.broker import Broker
 from oms.lab.venue import Venue
-
-if TYPE_CHECKING:
-    from oms.lab.backtest.recorded import RecordedDay
 
 # `Market._use_venue` sets these attributes.
 _MADE_WITH_THE_VENUE: Final = ("_venue", "_host", "_wires", "_faults", "_counterparty")
@@ -19,7 +17,7 @@ _MADE_WITH_THE_VENUE: Final = ("_venue", "_host", "_wires", "_faults", "_counter
 class PortableDay(NamedTuple):
     """What a fork of the day consists of."""
 
-    kind: type[RecordedDay]
+    kind: type[Playable]
     attributes: dict[str, object]
     snapshot: bytes
     tape: Tape
@@ -27,7 +25,7 @@ class PortableDay(NamedTuple):
     numbers: dict[str, int]  # the venue's clocks and counters
 
     @classmethod
-    def of(cls, day: RecordedDay) -> PortableDay:
+    def of(cls, day: Playable) -> PortableDay:
         fork = day.fork()
         attributes = {
             name: one for name, one in vars(fork).items() if name not in _MADE_WITH_THE_VENUE
@@ -47,7 +45,7 @@ class PortableDay(NamedTuple):
             numbers,
         )
 
-    def open(self) -> RecordedDay:
+    def open(self) -> Playable:
         venue = Venue(0)
         venue.engine.restore(self.snapshot)
         venue.go_on()

@@ -1,7 +1,7 @@
-"""Loads a day for `Market.day`, in two stages.
+"""The first of the two stages in which `Market.day` loads a day.
 
-`prepare_day` converts the recordings, or takes the result from the cache. `open_day` then applies
-the terms that do not affect the conversion.
+`prepare_day` converts the recordings, or takes the result from the cache. `open_day.py` then
+applies the terms that do not affect the conversion.
 """
 
 import os
@@ -17,33 +17,12 @@ from oms.lab.backtest.day_arguments import check_names, invalid, is_by_symbol
 from oms.lab.backtest.day_cache import cached_day
 from oms.lab.backtest.fingerprint import DATA_OPTIONS, data_fingerprint
 from oms.lab.backtest.load_progress import load_progress
-from oms.lab.backtest.open_day import (
-    OPENING_TERMS,
-    LogDay,
-    checked_terms,
-    open_as,
-    refuse_for_a_log,
-)
+from oms.lab.backtest.open_day import LogDay, refuse_for_a_log
 from oms.lab.backtest.prepared_day import PreparedDay
-from oms.lab.backtest.recorded import RecordedDay
 from oms.lab.past import is_log
 from oms.lab.user_path import user_path
 from oms.replay.packed_file import refuse_parquet_directory
 from oms.transport.published_keys import CLUSTER_FILE
-
-
-def read_day(source: Source | Mapping[str, Source], /, **options: object) -> RecordedDay:
-    """See `Market.day`."""
-    terms: dict[str, object] = {
-        name: options.pop(name) for name in OPENING_TERMS if name in options
-    }
-    checked_terms(terms)  # A mistake is reported before a long conversion.
-    return open_day(prepare_day(source, **options), **terms)
-
-
-def open_day(prepared: PreparedDay | LogDay, **terms: object) -> RecordedDay:
-    """Apply any of `OPENING_TERMS`. Raises: InvalidArgument, also if the data is wrong."""
-    return open_as(RecordedDay, prepared, **terms)
 
 
 def prepare_day(

@@ -1,15 +1,14 @@
-"""Makes a recorded day from the log of a venue or a market. Called by `open_day.py`."""
+"""Makes the parts of a recorded day from the log of a venue or a market."""
 
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import numpy as np
 from msgspec.structs import asdict
 
 from oms._core.engine import Tape
-from oms.config import VenueConfig
 from oms.lab.backtest.day_arguments import invalid
+from oms.lab.backtest.day_parts import DayParts
 from oms.lab.backtest.day_venue import DayInstrument
 from oms.lab.backtest.terms import Terms
 from oms.lab.backtest.undisturbed import Undisturbed
@@ -19,17 +18,13 @@ from oms.lab.tape import play_alone
 from oms.lab.wire import read_latency
 from oms.replay.units import USUAL_DECIMALS, Units
 
-if TYPE_CHECKING:
-    from oms.lab.backtest.recorded import RecordedDay
-
 
 def read_log(
-    kind: type[RecordedDay],
     path: Path,
     symbol: str | Sequence[str] | None,
     latency_ms: float | tuple[float, float],
     at: str | None,
-) -> RecordedDay:
+) -> DayParts:
     """A venue's own day. A first run without the strategy finds what its orders had left."""
     if not (symbol is None or isinstance(symbol, str)):
         why = "the report for the log of a venue covers one instrument"
@@ -42,9 +37,6 @@ def read_log(
     tape = Tape(past.data, alone.marks.view(np.uint8), number, tape.at)
     tape.end = alone.end
     saved = past.description
-    config = VenueConfig(
-        instruments=[], participants=[], accounts=[], users=[], time_zone=saved.time_zone
-    )
     view = venue.directory.views.instruments[number - 1]
     name = view.symbol.strip("\0 ")
     instrument = DayInstrument(number, name, view.tick_size, view.quantity_scale)
@@ -55,6 +47,14 @@ def read_log(
     if saved.units is not None:
         units = Units(**asdict(saved.units))
     terms = tuple(Terms(**asdict(one)) for one in saved.terms if one.symbol == name)
-    day = kind(venue, tape, config, latency_ms, (instrument,), undisturbed, units, terms=terms)
-    day._saved_description = saved  # noqa: SLF001 - It also has the other instruments' terms.
-    return day
+    return DayParts(
+        venue,
+        tape,
+        past.config,
+        latency_ms,
+        (instrument,),
+        undisturbed,
+        units,
+        terms,
+        description=saved,
+    )

@@ -12,7 +12,7 @@ from contextlib import AbstractContextManager
 from copy import copy
 from functools import partial
 from types import FrameType
-from typing import Final, NoReturn
+from typing import Final, NoReturn, Self
 
 from oms._core.engine import Strategy, Tape
 from oms.admin.samples import GUEST, GUEST_FIRM
@@ -26,8 +26,8 @@ from oms.lab.backtest.day_state import DayState
 from oms.lab.backtest.day_venue import DayInstrument
 from oms.lab.backtest.outcomes import Outcomes
 from oms.lab.backtest.own_events import fills_in, own_events
-from oms.lab.backtest.run import Run
-from oms.lab.backtest.run_of import BacktestWarning, run_of_events, run_of_record, warn_about_fills
+from oms.lab.backtest.run import Run, run_of_events, run_of_record
+from oms.lab.backtest.run_of import BacktestWarning, warn_about_fills
 from oms.lab.backtest.runner import (
     RUNNING,
     StrategyFunction,
@@ -47,7 +47,18 @@ from oms.lab.wire import Latency, read_latency
 from oms.messages.views import AccountView, SessionView
 from oms.replay.units import USUAL_DECIMALS, Units
 from oms.runtime.memory_limit import ReportingMemory, is_lack_of_memory
-lazy from oms.lab.backtest.open_day import Origin
+lazy from oms.lab.backtest.convert_day import Source
+lazy from oms.lab.backtest.open_day import (
+    OPENING_TERMS,
+    LogDay,
+    Origin,
+    checked_terms,
+    open_parts,
+    state_of,
+    unchanged_origin,
+)
+lazy from oms.lab.backtest.prepared_day import PreparedDay
+lazy from oms.lab.backtest.read_day import prepare_day
 lazy from oms.lab.backtest.sweep import sweep
 lazy from oms.lab.tables import Table
 
@@ -118,7 +129,49 @@ class RecordedDay(Market):
         self._use_venue(venue)
 
     @classmethod
-    def assemble(cls, attributes: dict[str, object], venue: Venue) -> RecordedDay:
+    def read(cls, source: Source | Mapping[str, Source], /, **options: object) -> Self:
+        """See `Market.day`.
+
+        :meta private:
+        """
+        terms: dict[str, object] = {
+            name: options.pop(name) for name in OPENING_TERMS if name in options
+        }
+        checked_terms(terms)  # A mistake is reported before a long conversion.
+        return cls.opened(prepare_day(source, **options), **terms)
+
+    @classmethod
+    def opened(cls, prepared: PreparedDay | LogDay, **terms: object) -> Self:
+        """Apply any of `OPENING_TERMS`. Raises: InvalidArgument, also if the data is wrong.
+
+        :meta private:
+        """
+        parts = open_parts(prepared, terms)
+        day = cls(
+            parts.venue,
+            parts.tape,
+            parts.config,
+            parts.latency_ms,
+            parts.instruments,
+            parts.undisturbed,
+            parts.units,
+            terms=parts.terms,
+            timelines=parts.timelines,
+        )
+        day._saved_description = parts.description
+        day._origin = Origin(prepared, terms, state_of(parts.venue))
+        return day
+
+    def reopened(self, **terms: object) -> Self:
+        """Open the day again, with some of its terms replaced. Raises: InvalidArgument, ValueError.
+
+        :meta private:
+        """
+        origin = unchanged_origin(self._origin, self._venue, terms)
+        return self.opened(origin.prepared, **{**origin.terms, **terms})
+
+    @classmethod
+    def assemble(cls, attributes: dict[str, object], venue: Venue) -> Self:
         """Rebuild a day in a worker process of a sweep.
 
         :meta private:
@@ -167,8 +220,7 @@ class RecordedDay(Market):
     def _seen_venue(self) -> Venue:
         """Inside a strategy that `backtest` runs, this is the venue of the fork that it plays."""
         running = RUNNING.get()
-        day = running[1] if running is not None and running[0] is self else self
-        return day._venue  # noqa: SLF001 - it is of this class
+        return running[1] if running is not None and running[0] is self else self._venue
 
     def account(self, firm: str = GUEST_FIRM) -> AccountView:
         """Return the cash, positions and limits of an account at the venue.
@@ -270,7 +322,7 @@ class RecordedDay(Market):
         """
         report, events = self._report()
         run = run_of_events(self, events, report, keeps_day=True)
-        warn_about_fills(self, events)
+        warn_about_fills(self.internals, events)
         return run
 
     def strategy(self, user: str = GUEST, *, log: bool = True) -> Strategy:
@@ -290,9 +342,13 @@ class RecordedDay(Market):
         Raises:
             InvalidArgument: The user does not exist, or the day already has a strategy.
         """
-        return self._seated(user, log=log, is_kept=False)
+        return self.seated(user, log=log, is_kept=False)
 
-    def _seated(self, user: str, *, log: bool, is_kept: bool) -> Strategy:
+    def seated(self, user: str, *, log: bool, is_kept: bool) -> Strategy:
+        """Like `strategy`. With `is_kept`, the strategy's commands are kept for a later log.
+
+        :meta private:
+        """
         with ReportingMemory(self._venue.engine.abandon):
             host = SeatHost(
                 self._venue, user.upper(), self._session_of(user), self._contracts, self._delays,
@@ -362,7 +418,7 @@ class RecordedDay(Market):
         self._venue.before_wait = self._end_if_over
         self._venue.unwatched_until_ns = last_recorded_ns(self._tape, self._undisturbed.alone)
         try:
-            with self._watched("client.sleep(0.1)"):
+            with self.watched("client.sleep(0.1)"):
                 result = strategy(client)
                 if isinstance(result, Coroutine | Generator | AsyncGenerator):
                     _refuse_unstarted(result)
@@ -379,7 +435,7 @@ class RecordedDay(Market):
             self.sleep(HOUR_S)
         report, events = self._report()
         attach_run(report, run_of_events(self, events, copy(report), keeps_day=False))
-        warn_about_fills(self, events)
+        warn_about_fills(self.internals, events)
         return report
 
     def _end_if_over(self) -> None:
@@ -389,8 +445,11 @@ class RecordedDay(Market):
     def _time_of_day(self) -> str:
         return self.internals.time_text(self._venue.now_ns)
 
-    def _watched(self, wait: str) -> AbstractContextManager[None]:
-        """Stop a strategy that never lets time pass. `wait` is the call that it should make."""
+    def watched(self, wait: str) -> AbstractContextManager[None]:
+        """Stop a strategy that never lets time pass. `wait` is the call that it should make.
+
+        :meta private:
+        """
         return awake(self._venue, STILL_S, partial(self._refuse_to_stand_still, wait))
 
     def _refuse_to_stand_still(self, wait: str, frame: FrameType | None) -> NoReturn:
@@ -417,7 +476,7 @@ class RecordedDay(Market):
             `BacktestWarning` is issued for self-trades and for fills at an outdated price.
         """
         report, events = self._report()
-        warn_about_fills(self, events)
+        warn_about_fills(self.internals, events)
         return report
 
     def _report(self) -> tuple[Report, Rows]:

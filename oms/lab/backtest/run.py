@@ -1,31 +1,49 @@
 """`Run`: the result of a backtest, with its tables, summary, chart and explanations.
 
-Made by `run_of.py`. The figures are computed in `performance.py` and shown by `run_page.py`.
+`RecordedDay` makes it from a strategy's record or from the market's events. The figures are
+computed in `run_of.py` and `performance.py`, and shown by `run_page.py`.
 """
 
 # ruff: noqa: UP037 - `RecordedDay` is quoted, so that `inspect.signature` need not resolve it.
 
 import operator
 import re
+import warnings
+import weakref
 from collections.abc import Callable, Mapping
 from datetime import timedelta
 from decimal import Decimal
-from functools import cached_property
+from functools import cache, cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
+from oms.admin.samples import GUEST
 from oms.errors import InvalidArgument
 from oms.lab import saving
 from oms.lab.backtest import run_page
 from oms.lab.backtest.book_history import book_table
+from oms.lab.backtest.day_report import Report, report_of
+from oms.lab.backtest.deferred_log import DeferredLog
+from oms.lab.backtest.outcomes import Outcomes
+from oms.lab.backtest.run_of import (
+    CALLER,
+    BacktestWarning,
+    covered_fills,
+    deferred_performance,
+    fill_warnings_in,
+    performance_of,
+    warnings_of,
+)
+from oms.lab.backtest.runner import Record, StrategyFunction, parameters_text
 from oms.lab.backtest.terms import Terms
+from oms.lab.backtest.wrong_data import accepted_alarms
 from oms.lab.performance import Nanoseconds, Performance, Summary
 from oms.lab.tables import Table
+from oms.lab.tape import Rows
 from oms.messages.decimals import in_own_context
 from oms.runtime.memory_limit import ReportingMemory
-lazy from oms.lab.backtest.day_report import Report
 lazy from oms.lab.why.explain import Why
 
 if TYPE_CHECKING:
@@ -242,15 +260,43 @@ class Run:
         return np.array([*times_ns, performance.end_ns], np.int64)
 
 
-def parameters_text(parameters: Mapping[str, object]) -> str:
-    """For example "half=8, skew=0.01". Long values are shortened."""
-    texts = {
-        name: repr(value.item() if isinstance(value, np.generic) else value)
-        for name, value in parameters.items()
-    }
-    return ", ".join(
-        f"{name}={text if len(text) <= 60 else text[:57] + '...'}" for name, text in texts.items()
-    )
+def run_of_record(
+    record: "Record[RecordedDay]", strategy: StrategyFunction, parameters: Mapping[str, object],
+    start: "RecordedDay | None",
+) -> Run:  # fmt: skip
+    """`start` is a fork of the day from before the run, or None if the run is to have no log."""
+    name = getattr(strategy, "__name__", type(strategy).__name__)
+    log = None if start is None else DeferredLog(start, record)
+
+    @cache
+    def report() -> Report:
+        played = record.day.internals
+        return report_of(played, covered_fills(record), Outcomes.kept_by(played.seat))
+
+    def day() -> "RecordedDay":
+        return record.day if log is None else log.day
+
+    trips = report().trips if log is not None and record.day.internals.seat.has_seen_trip else ()
+    state = record.day.internals
+    run = Run(
+        lambda: performance_of(record), day, None if log is None else report,
+        warnings=warnings_of(record, trips), name=name, parameters=parameters, user=record.user,
+        start=state.dated_text(max(state.undisturbed.at_ns, record.start_ns)),
+    )  # fmt: skip
+    for text in run.warnings[len(accepted_alarms(record.day.agreements)) :]:
+        warnings.warn(text, BacktestWarning, stacklevel=CALLER)
+    return run
+
+
+def run_of_events(day: "RecordedDay", events: Rows, report: Report, *, keeps_day: bool) -> Run:
+    """The run of all users that the program has logged in, up to now, from `own_events`."""
+    state = day.internals
+    return Run(
+        deferred_performance(state, events),
+        (lambda: day) if keeps_day else weakref.ref(day), report,
+        warnings=(*report.warnings, *fill_warnings_in(state, events)), name="backtest",
+        parameters={}, user=GUEST, start=report.start,
+    )  # fmt: skip
 
 
 @in_own_context

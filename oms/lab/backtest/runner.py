@@ -4,25 +4,23 @@ Called by `RecordedDay.backtest` and by sweeps. The record has the same orders a
 not the run keeps a log. The day that was forked never changes.
 """
 
-# ruff: noqa: SLF001 - These functions are parts of `RecordedDay`.
-
 import inspect
 from annotationlib import Format
 from collections.abc import Callable, Iterable, Mapping
 from contextvars import ContextVar
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import numpy as np
 import numpy.typing as npt
 
 from oms._core.engine import Strategy
 from oms.admin.samples import GUEST
+from oms.lab.backtest.day_state import DayState
+from oms.lab.backtest.playable import Playable
 from oms.lab.backtest.seat import FILL, ORDER, SeatHost
+from oms.lab.venue import Venue
 from oms.runtime.memory_limit import is_lack_of_memory
-
-if TYPE_CHECKING:
-    from oms.lab.backtest.recorded import RecordedDay
 
 StrategyFunction = Callable[..., object]  # type: ignore[explicit-any]  # It has any parameters.
 
@@ -31,17 +29,15 @@ LATENCY_AND_FEES: Final = ("latency_ms", "maker_bps", "taker_bps", "maker_fee", 
 TERMS_OF_THE_DAY: Final = (*LATENCY_AND_FEES, "queue")
 REST_STEP_S: Final = 10  # The rest of a day is played in such steps after the strategy returns.
 
-# The day whose backtest is running in this thread, and the fork that is being played.
-RUNNING: Final[ContextVar[tuple[RecordedDay, RecordedDay] | None]] = ContextVar(
-    "running", default=None
-)
+# The day whose backtest is running in this thread, and the venue of the fork that is being played.
+RUNNING: Final[ContextVar[tuple[Playable, Venue] | None]] = ContextVar("running", default=None)
 
 
 @dataclass(frozen=True, slots=True)
-class Record:
+class Record[Day: Playable]:
     """What a strategy did. Times are those of the venue, and prices and fees are in its units."""
 
-    day: RecordedDay  # The day that was played. Its report, `why` and `save` need the log.
+    day: Day  # The day that was played. Its report, `why` and `save` need the log.
     has_log: bool
     user: str
     start_ns: int
@@ -85,10 +81,21 @@ def signature_of(function: StrategyFunction, *, follow_wrapped: bool = True) -> 
     )
 
 
-def play_backtest(
-    day: RecordedDay, strategy: StrategyFunction, parameters: Mapping[str, object], *,
-    log: bool, known_as: RecordedDay | None = None, keeps_commands: bool = False,
-) -> Record:  # fmt: skip
+def parameters_text(parameters: Mapping[str, object]) -> str:
+    """For example "half=8, skew=0.01". Long values are shortened."""
+    texts = {
+        name: repr(value.item() if isinstance(value, np.generic) else value)
+        for name, value in parameters.items()
+    }
+    return ", ".join(
+        f"{name}={text if len(text) <= 60 else text[:57] + '...'}" for name, text in texts.items()
+    )
+
+
+def play_backtest[Day: Playable](
+    day: Day, strategy: StrategyFunction, parameters: Mapping[str, object], *,
+    log: bool, known_as: Playable | None = None, keeps_commands: bool = False,
+) -> Record[Day]:  # fmt: skip
     """Play a fork of the day to its end. If the strategy returns early, its orders stay open.
 
     `known_as` is the day that the strategy's code refers to, if `day` was reopened from it.
@@ -98,37 +105,40 @@ def play_backtest(
             "a strategy must be an ordinary function that calls s.step(...), without async or yield"
         )
     fork = day.fork()
-    s = fork._seated(GUEST, log=log, is_kept=keeps_commands)
-    token = RUNNING.set((known_as or day, fork))
+    s = fork.seated(GUEST, log=log, is_kept=keeps_commands)
+    state = fork.internals
+    token = RUNNING.set((known_as or day, state.venue))
     try:
-        with fork._watched("s.step(ms=100)"):
+        with fork.watched("s.step(ms=100)"):
             strategy(s, **parameters)
     except Exception as error:
         if not is_lack_of_memory(error):  # Otherwise, the position may be lost.
-            error.add_note(_progress(fork, s))
+            error.add_note(_progress(state, s))
         raise
     finally:
         RUNNING.reset(token)
-    while not fork.is_over:
-        idle_steps = max(fork._tape.next_ns - s.time_ns, 0) // (REST_STEP_S * 10**9)
+    while not state.tape.is_over:
+        idle_steps = max(state.tape.next_ns - s.time_ns, 0) // (REST_STEP_S * 10**9)
         s.step(ns=max(idle_steps, 1) * REST_STEP_S * 10**9)
-    s.step(ns=fork._latency.to_venue_ns + 1)  # Commands that are under way still arrive.
+    s.step(ns=state.latency.to_venue_ns + 1)  # Commands that are under way still arrive.
     return record_of(fork, s)
 
 
-def _progress(day: RecordedDay, s: Strategy) -> str:
+def _progress(day: DayState, s: Strategy) -> str:
     positions = ", ".join(f"{s[symbol].position:+,} {symbol}" for symbol in s.symbols)
-    text = f"The backtest stopped at {day._time_of_day()} with a position of {positions}."
+    now = day.time_text(day.venue.now_ns)
+    text = f"The backtest stopped at {now} with a position of {positions}."
     return f"{text} Earlier, {s.first_rejection}." if s.rejected else text
 
 
-def record_of(day: RecordedDay, s: Strategy) -> Record:
+def record_of[Day: Playable](day: Day, s: Strategy) -> Record[Day]:
     """Return what the strategy of this day has done so far."""
-    venue = day._venue
+    state = day.internals
+    venue = state.venue
     host = venue.strategy_host
     assert isinstance(host, SeatHost), "the day has a strategy"
     views = venue.directory.views.instruments
-    ticks = {one.instrument_id: one.tick for one in day.instruments}
+    ticks = {one.instrument_id: one.tick for one in state.instruments}
     return Record(
         day=day, has_log=venue.has_log, user=host.user, start_ns=host.start_ns, end_ns=venue.now_ns,
         symbols=tuple(one.symbol.strip("\0 ") for one in views),

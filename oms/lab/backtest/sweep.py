@@ -8,12 +8,11 @@ import warnings
 from collections.abc import Generator, Mapping
 from contextlib import closing
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from oms.lab.backtest.open_day import reopen
+from oms.lab.backtest.playable import Playable
 from oms.lab.backtest.portable_day import PortableDay
-from oms.lab.backtest.run import parameters_text
-from oms.lab.backtest.runner import StrategyFunction
+from oms.lab.backtest.runner import StrategyFunction, parameters_text
 from oms.lab.backtest.shipping.parcel import CannotStart
 from oms.lab.backtest.shipping.survey import import_needed_modules
 from oms.lab.backtest.sweep_grid import Grid, takes_any_keyword, terms_among
@@ -23,9 +22,6 @@ from oms.lab.backtest.user_modules import with_needed_modules
 from oms.lab.backtest.workers import Failed, in_processes, in_this_process, worker_count
 from oms.lab.tables import Table
 
-if TYPE_CHECKING:
-    from oms.lab.backtest.recorded import RecordedDay
-
 _CALLER: Final = 3  # the level of the user's frame, seen from `sweep`
 
 _Positions = tuple[int, ...]  # of the latency and the fees among their values
@@ -33,7 +29,7 @@ _Run = tuple[_Positions, dict[str, object]]  # with the strategy's parameters
 
 
 def sweep(
-    day: RecordedDay, strategy: StrategyFunction, keywords: Mapping[str, object], *,
+    day: Playable, strategy: StrategyFunction, keywords: Mapping[str, object], *,
     workers: int | None, progress: bool | None,
 ) -> Table:  # fmt: skip
     grid = Grid(keywords)
@@ -65,10 +61,10 @@ def sweep(
 class _Runs:
     """The work of a sweep. It can be pickled."""
 
-    days: dict[_Positions, RecordedDay]
+    days: dict[_Positions, Playable]
     strategy: StrategyFunction
     runs: list[_Run]
-    original: RecordedDay | None
+    original: Playable | None
 
     def __call__(self, number: int) -> Outcome:
         terms, parameters = self.runs[number]
@@ -85,7 +81,7 @@ def _runs_in_worker(
     return _Runs({terms: day.open() for terms, day in days.items()}, strategy, runs, None)
 
 
-def _runs_of(day: RecordedDay, strategy: StrategyFunction, grid: Grid) -> _Runs:
+def _runs_of(day: Playable, strategy: StrategyFunction, grid: Grid) -> _Runs:
     """Open the day with each latency and fee, so that an invalid one fails before any run."""
     names = terms_among(strategy, grid.values)
     withheld = [name for name in names if not takes_any_keyword(strategy)]
@@ -94,7 +90,7 @@ def _runs_of(day: RecordedDay, strategy: StrategyFunction, grid: Grid) -> _Runs:
         values, positions = grid.combination(number), grid.positions(number)
         terms = tuple(positions[name] for name in names)
         if terms not in days:
-            days[terms] = reopen(day, **{name: values[name] for name in names}) if names else day
+            days[terms] = day.reopened(**{name: values[name] for name in names}) if names else day
         runs.append((terms, {name: one for name, one in values.items() if name not in withheld}))
     return _Runs(days, strategy, runs, day)
 

@@ -3,18 +3,16 @@
 import warnings
 from collections.abc import Mapping, Sequence
 from dataclasses import fields
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import numpy as np
 
 from oms.lab.backtest.isolation import isolated
+from oms.lab.backtest.playable import Playable
 from oms.lab.backtest.run_of import BacktestWarning, performance_of, warnings_of
 from oms.lab.backtest.runner import StrategyFunction, play_backtest
 from oms.lab.performance import Summary
 from oms.lab.tables import Column, Table
-
-if TYPE_CHECKING:
-    from oms.lab.backtest.recorded import RecordedDay
 
 FIGURES: Final = tuple(one.name for one in fields(Summary))
 
@@ -28,8 +26,8 @@ class Outcome(NamedTuple):
 
 
 def play_run(
-    day: RecordedDay, strategy: StrategyFunction, parameters: Mapping[str, object], *,
-    known_as: RecordedDay | None = None,
+    day: Playable, strategy: StrategyFunction, parameters: Mapping[str, object], *,
+    known_as: Playable | None = None,
 ) -> Outcome:  # fmt: skip
     with isolated(strategy, parameters) as own:
         record = play_backtest(day, own.strategy, own.parameters, log=False, known_as=known_as)

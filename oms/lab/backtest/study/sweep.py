@@ -15,9 +15,8 @@ from itertools import groupby
 
 import numpy as np
 
-from oms.lab.backtest.run import parameters_text
 from oms.lab.backtest.run_of import BacktestWarning
-from oms.lab.backtest.runner import StrategyFunction
+from oms.lab.backtest.runner import StrategyFunction, parameters_text
 from oms.lab.backtest.shipping.survey import import_needed_modules
 from oms.lab.backtest.shipping.working_directory import working_directory
 from oms.lab.backtest.study.executors import ExecutorWorkers, LocalWorkers

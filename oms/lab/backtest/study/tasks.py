@@ -16,7 +16,7 @@ from oms.errors import QuorateError
 from oms.lab.backtest.fingerprint import data_fingerprint
 from oms.lab.backtest.open_day import OPENING_TERMS, LogDay
 from oms.lab.backtest.prepared_day import PreparedDay
-from oms.lab.backtest.read_day import open_day, prepare_day
+from oms.lab.backtest.read_day import prepare_day
 from oms.lab.backtest.recorded import RecordedDay
 from oms.lab.backtest.runner import StrategyFunction
 from oms.lab.backtest.shipping.thread_locals import ThreadValues
@@ -78,7 +78,9 @@ class Inspect:
             return DayFacts(fingerprint)
         prepared = _prepared(shared.call, self.conversion, fingerprint)
         # The terms of each run decide which alarms it accepts.
-        day = open_day(prepared, accept=None if isinstance(prepared, LogDay) else list(Alarm))
+        day = RecordedDay.opened(
+            prepared, accept=None if isinstance(prepared, LogDay) else list(Alarm)
+        )
         increments = tuple(
             Increment(one.symbol, name, str(getattr(one, name)), name in one.inferred)
             for one in day.terms
@@ -112,7 +114,7 @@ class Play:
         if _KEPT.opened is None or _KEPT.opened[0] != self.terms:
             given = self.conversion.arguments | shared.terms.combination(self.terms)
             terms = {name: one for name, one in given.items() if name in OPENING_TERMS}
-            _KEPT.opened = self.terms, open_day(prepared, **terms)
+            _KEPT.opened = self.terms, RecordedDay.opened(prepared, **terms)
         return _KEPT.opened[1]
 
 
