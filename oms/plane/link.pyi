@@ -1,14 +1,13 @@
 """The compiled base classes of oms/link, gateways/tcp and the OUCH gateway.
 
 A subclass sets the fields in its constructor. A field whose type belongs to those packages is
-declared in the subclass. `Action` and `Listener` are imported only for the type checker.
+declared in the subclass. `Listener` and `Farewell` are imported only for the type checker.
 """
 
 from collections import deque
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final, Generic, ParamSpec, TypeAlias, TypeVar, final
 
-from oms.gateways.tcp.actions import Action
 from oms.link.window import Farewell, Listener
 from oms.messages.commands import Act, Command, OrderCommand
 from oms.plane.clocks import Clocks
@@ -220,10 +219,13 @@ class TranslatorBase:
         """
 
 class OuchSessionBase:
-    """The compiled base of an OUCH session. gateways/tcp/actions.py describes its methods."""
+    """The compiled base of an OUCH session. gateways/tcp/actions.py describes its methods.
 
-    def receive(self, data: bytes, now_ns: int, not_after_ns: int) -> list[Action]: ...
+    The items of the lists are that file's actions.
+    """
+
+    def receive(self, data: bytes, now_ns: int, not_after_ns: int) -> list[_Item]: ...
     def deliver_run(self, data: bytes, start: int, end: int) -> tuple[list[bytes], int]: ...
     def sent(self, now_ns: int) -> None: ...
-    def submit(self, frame: bytes, actions: list[Action], not_after_ns: int) -> None:
+    def submit(self, frame: bytes, actions: list[_Item], not_after_ns: int) -> None:
         """Translate an unsequenced packet, and add its command to `actions`."""
