@@ -4,13 +4,12 @@ Deferred, type-only and Cython imports all count. import-linter is not used, bec
 read .pyx, .pxd, .pxi and .pyi files, so the layers would need two checkers.
 """
 
-import ast
 from collections.abc import Iterator
 from typing import Final
 
 from scripts.house_rules.findings import Finding, finding
 from scripts.house_rules.folders import Table, is_within
-from scripts.house_rules.sources import Source, imports, nodes_of
+from scripts.house_rules.sources import Source, imports
 
 CYCLE_FILES_MAX: Final = 4
 
@@ -49,29 +48,22 @@ def _package_of(module: str) -> str:
 
 
 def check_cycles(sources: list[Source]) -> Iterator[Finding]:
-    """At most CYCLE_FILES_MAX Python files import each other at run time."""
-    files = {one.module: one for one in sources if one.suffix == ".py" and _package_of(one.module)}
-    graph = {
-        module: {
-            name if name in files else name.rpartition(".")[0] for name in _runtime_imports(source)
-        }.intersection(files)
-        for module, source in files.items()
-    }
+    """At most CYCLE_FILES_MAX modules import each other, by any kind of import.
+
+    The .pyx, .pxd and .pyi files of one module count as one file.
+    """
+    files = {one.module: one for one in sources if _package_of(one.module)}
+    graph: dict[str, set[str]] = {module: set() for module in files}
+    for source in sources:
+        if source.module in graph:
+            names = (name for _, name in imports(source))
+            targets = {name if name in files else name.rpartition(".")[0] for name in names}
+            graph[source.module] |= targets.intersection(files)
     reachable = {module: _reachable(graph, module) for module in graph}
     for module, others in reachable.items():
         cycle = sorted(other for other in others if module in reachable[other])
         if len(cycle) > CYCLE_FILES_MAX and cycle[0] == module:
             yield finding(files[module].path, 1, "cycle", name=", ".join(cycle))
-
-
-def _runtime_imports(source: Source) -> list[str]:
-    type_only = {
-        statement.lineno
-        for node in (nodes_of(source) if "TYPE_CHECKING" in source.text else ())
-        if isinstance(node, ast.If) and ast.unparse(node.test) == "TYPE_CHECKING"
-        for statement in node.body
-    }
-    return [name for line, name in imports(source) if line not in type_only]
 
 
 def _reachable(graph: dict[str, set[str]], start: str) -> set[str]:

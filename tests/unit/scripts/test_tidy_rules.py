@@ -226,13 +226,22 @@ def test_nonstandard_words_are_found_in_pages_and_in_messages():
     assert [one.line for one in wording.check_message_terms(Source("oms/a.py", code))] == [3]
 
 
+@pytest.mark.parametrize(("count", "expected"), [(4, []), (5, ["cycle"])])
 @pytest.mark.parametrize(
-    ("count", "guard", "expected"),
-    [(4, "def f():", []), (5, "def f():", ["cycle"]), (5, "if TYPE_CHECKING:", [])],
+    ("suffix", "statement"),
+    [
+        (".py", "from {} import x"),
+        (".py", "lazy import {}"),
+        (".py", "def f():\n    from {} import x"),
+        (".py", "if TYPE_CHECKING:\n    from {} import x"),
+        (".pyi", "from {} import x"),
+        (".pyx", "from {} import x"),
+        (".pxd", "from {} cimport x"),
+    ],
 )
-def test_a_long_cycle_of_files_is_found(count, guard, expected):
+def test_a_long_cycle_of_files_is_found(suffix, statement, count, expected):
     sources = [
-        Source(f"oms/lab/m{at}.py", f"{guard}\n    from oms.lab.m{(at + 1) % count} import x\n")
+        Source(f"oms/lab/m{at}{suffix}", statement.format(f"oms.lab.m{(at + 1) % count}"))
         for at in range(count)
     ]
     assert [one.rule for one in layers.check_cycles(sources)] == expected
