@@ -61,6 +61,13 @@ def test_the_limit_is_configured_set_shown_stored_and_reset(built):
     assert "2 passed" in run(built, "-m", "pytest", test, "-k", "min_order_value or not_configured")
 
 
+def test_the_row_for_the_reject_reasons_has_a_working_example(built):
+    page, [row] = built / "docs/rules/reject-reasons.md", blocks(WALK, "markdown")
+    page.write_text(page.read_text() + row)
+    test = "tests/unit/lab/test_client_page.py"
+    assert "1 passed" in run(built, "-m", "pytest", test, "-k", "VALUE_BELOW_MIN")
+
+
 @pytest.mark.parametrize("request_line", ["buy 777 AAPL @ 9.00 #3", "replace #2 by #3 777 @ 9.00"])
 def test_the_debug_build_names_the_fast_path_that_skips_a_check(built, request_line):
     scenario = f"alice buy 1 AAPL @ 9.00 #1\nalice buy 1 AAPL @ 9.00 #2\nalice {request_line}"

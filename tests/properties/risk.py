@@ -47,22 +47,24 @@ def set_risk(rng: Random, sign: _Sign, venue: Venue) -> ac.SetRisk:
         *sign, scope, scope_id, fields, defaults if scope_id else 0, rng.choice((0, 0, 1)),
         **limits,
     )  # fmt: skip
-    command = _with_appended(rng, command)
+    command = _with_appended(rng, command, venue.numbers.rule_version)
     if rng.random() < 0.1:
         name = rng.choice(tuple(_ODD))
         return msgspec.structs.replace(command, **{name: rng.choice(_ODD[name])})
     return command
 
 
-def _with_appended(rng: Random, command: ac.SetRisk) -> ac.SetRisk:
+def _with_appended(rng: Random, command: ac.SetRisk, rule_version: int) -> ac.SetRisk:
     """Sometimes set each appended limit to a value that orders reach, or to its default."""
     for row in APPENDED if command.scope == RiskScope.ACCOUNT else ():
+        if rule_version < row.since and rng.random() < 0.95:
+            continue  # The venue would reject the whole command.
         draw = rng.random()
-        if draw < 0.2:
-            value = min(rng.choice((0, 1, 2, 10, 1_000)) * 10**row.digits, row.highest)
+        if draw < 0.6:
+            value = min(rng.choice((0, 1, 2, 100, 10**6)) * 10**row.digits, row.highest)
             changes = {"fields": command.fields | row.bit, row.name: value}
             command = msgspec.structs.replace(command, **changes)
-        elif draw < 0.4 and command.scope_id:
+        elif draw < 0.7 and command.scope_id:
             command = msgspec.structs.replace(command, defaults=command.defaults | row.bit)
     return command
 
