@@ -35,7 +35,6 @@ def built(tmp_path_factory):
         (tree / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(ROOT / name, tree / name, follow_symlinks=False)
     follow(tree, WALK)
-    run(tree, "-m", "scripts.reference.limit_fields")
     for name, lines in GENERAL_PATH_ONLY.items():
         file = tree / "oms/_core/checks" / name
         assert file.read_text().count(lines) == 1
@@ -46,6 +45,8 @@ def built(tmp_path_factory):
         env=os.environ | {"QUORATE_DEBUG": "1", "_QUORATE_SETUP": "1"},
         check=True,
     )
+    run(tree, "-m", "scripts.reference.limit_fields")
+    run(tree, "-m", "scripts.reference")
     return tree
 
 
