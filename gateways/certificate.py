@@ -13,8 +13,8 @@ from typing import Final
 
 from oms.config import TLS_RELOAD_FAILED, GatewaySettings, SettingsError
 from oms.config.tls import READ, require_protection, with_issued_certificate
-from oms.datafiles.limits import BeyondLimit, read_document
 from oms.errors import InvalidConfiguration
+from oms.runtime.datafiles.limits import BeyondLimit, read_document
 from oms.runtime.process_log import Log
 
 _CANNOT_START: Final = "cannot start the gateway"

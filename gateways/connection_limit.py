@@ -8,11 +8,11 @@ when no file is left, and because the gateway must still reach the nodes and rea
 import math
 from typing import Final
 
-from oms.link.events import Clock
 from oms.messages.views import Directory
-from oms.metrics.sheet import Sheet
 from oms.runtime.process_log import Log
-from oms.transport.process_start import open_files_max
+from oms.venue.link.events import Clock
+from oms.venue.metrics.sheet import Sheet
+from oms.wire.transport.process_start import open_files_max
 
 USERS_PER_STEP: Final = 1_024  # These two are the default capacities.
 SESSIONS_PER_STEP: Final = 4_096

@@ -11,9 +11,9 @@ if TYPE_CHECKING:
     import asyncio
     from collections.abc import Callable
 
-    from oms.link.commands import VenueLink
     from oms.messages.commands import OrderCommand
     from oms.messages.views import Directory
+    from oms.venue.link.commands import VenueLink
 
 
 class Hooks:

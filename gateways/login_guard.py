@@ -9,8 +9,8 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from oms.gateways.login_throttle import LogBudget, Policy, Source, Throttle, printable
-from oms.link.events import Clock
 from oms.runtime.process_log import Log
+from oms.venue.link.events import Clock
 
 WRONG: Final = "unknown user or wrong password"
 _LEFT: Final = "the login ended before the password was accepted"

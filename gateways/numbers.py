@@ -11,11 +11,11 @@ from typing import Protocol, runtime_checkable
 from oms.gateways.certificate import Certificate
 from oms.gateways.order_timer import OrderTimer
 from oms.gateways.tcp.listener import TcpListener
-from oms.link.commands import VenueLink
-from oms.metrics import counted_log
-from oms.metrics.counted_log import CountedLog
-from oms.metrics.sheet import Sheet
 from oms.runtime.process_log import Log
+from oms.venue.link.commands import VenueLink
+from oms.venue.metrics import counted_log
+from oms.venue.metrics.counted_log import CountedLog
+from oms.venue.metrics.sheet import Sheet
 
 
 @runtime_checkable

@@ -28,10 +28,10 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 from msgspec.structs import replace
 
 from oms.admin.samples import replay_config
-from oms.backup.followed import read_end
-from oms.backup.kept import files_below, read_backup
-from oms.backup.rebuilding import Rebuilder
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES
+from oms.local.backup.followed import read_end
+from oms.local.backup.kept import files_below, read_backup
+from oms.local.backup.rebuilding import Rebuilder
 from oms.local.past_log import ROOM_S, TERM, write_past
 from oms.local.venue import LocalVenue
 from oms.messages import admin_commands as ac
@@ -39,11 +39,11 @@ from oms.messages import commands as c
 from oms.messages.enums import CommandKind, Phase
 from oms.messages.packing import pack_batch
 from oms.messages.records import LAYOUTS
-from oms.node.genesis import load_entries
-from oms.node.snapshot_shelf import NodeFolder
-from oms.replication.journal import DiskJournal
-from oms.replication.journal_reader import OWN_TYPE
 from oms.runtime.children import child_environment, module_command
+from oms.venue.node.genesis import load_entries
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder
+from oms.venue.replication.journal import DiskJournal
+from oms.venue.replication.journal_reader import OWN_TYPE
 from perf import order_flow
 from perf.figures import Figures, progress, quantiles, show
 from perf.host_usage import HostUsage

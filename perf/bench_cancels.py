@@ -23,9 +23,9 @@ import msgspec
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
-from oms.chaos.http_requests import AnswerReader
+from oms.check.chaos.http_requests import AnswerReader
 from oms.local.venue import VenueError
-from oms.transport.process_start import raise_open_files
+from oms.wire.transport.process_start import raise_open_files
 from perf import console_traffic
 from perf.bench_fix import ANSWER_S
 from perf.builds_in_turn import OWN, build_folder

@@ -29,7 +29,7 @@ sys.path.append(str(Path(__file__).resolve().parent.parent))
 
 from oms.admin.instruments import UNSIGNED
 from oms.admin.session import AdminSession
-from oms.gateways.api.watched_state import ACCOUNT_PERIOD_S
+from oms.gateways.api.streams.watched_state import ACCOUNT_PERIOD_S
 from oms.messages.admin_commands import AdminCommand, DepositCash, Transfer
 from perf.crowd import broadcast
 from perf.crowd.audiences import AUDIENCES, QUIET_ACCOUNTS, Audience

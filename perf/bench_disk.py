@@ -24,12 +24,12 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 from oms.admin.samples import replay_config
 from oms.config import UserConfig
 from oms.datadir.folder import load_gateway, to_toml
-from oms.history.store import tables_of
 from oms.local.venue import LocalVenue
-from oms.node.event_file import EVENTS
-from oms.replication.journal_archive import SEGMENTS
-from oms.replication.packed_file import PACKED
 from oms.runtime.atomic_files import write_whole
+from oms.venue.history.store import tables_of
+from oms.venue.node.events.event_file import EVENTS
+from oms.venue.replication.journal_archive import SEGMENTS
+from oms.venue.replication.packed_file import PACKED
 from perf.bench_fix import PRICE, QTY, SYMBOL
 from perf.bench_history import oms, sizes, wait_until_compressed
 from perf.bench_http import NO_LIMIT, token_of

@@ -29,8 +29,8 @@ from oms.client.feed import FeedReader, ItchPackets
 from oms.client.market_data import Book
 from oms.config import VenueConfig
 from oms.local.venue import LocalVenue
-from oms.replay import runner
-from oms.replay.stream import SessionStream
+from oms.replay.sending import runner
+from oms.replay.sending.stream import SessionStream
 from oms.wire.itch_book import ItchBooks
 from perf.bench_rest import processor_s
 from perf.figures import progress, quantiles, show

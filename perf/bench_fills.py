@@ -28,8 +28,8 @@ sys.path.append(str(Path(__file__).resolve().parent.parent))
 from oms.config import NodeAddress
 from oms.local import LocalVenue
 from oms.messages import link
-from oms.transport import keys, sockets, topics
 from oms.wire import frames
+from oms.wire.transport import keys, sockets, topics
 from perf.figures import progress, show
 from perf.fills import costs
 from perf.fills.trader import Trader, make_feed_key, trader_config

@@ -36,7 +36,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 import msgspec
 
 from oms.admin.samples import replay_config
-from oms.chaos.fix_session import VENUE, FixSession
+from oms.check.chaos.fix_session import VENUE, FixSession
 from oms.config import UserConfig
 from oms.config.fix import FixConfig
 from oms.local.venue import LocalVenue, VenueError

@@ -31,13 +31,14 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms.admin.samples import replay_config
 from oms.datadir.processes import HISTORY
-from oms.history.store import FILE, tables_of
 from oms.local.venue import LocalVenue
-from oms.node.event_file import EVENTS
-from oms.replay import runner, synthetic
-from oms.replay.stream import SessionStream
-from oms.replication.journal_archive import SEGMENTS
-from oms.replication.packed_file import PACKED, PackedFile, is_packed
+from oms.replay import synthetic
+from oms.replay.sending import runner
+from oms.replay.sending.stream import SessionStream
+from oms.venue.history.store import FILE, tables_of
+from oms.venue.node.events.event_file import EVENTS
+from oms.venue.replication.journal_archive import SEGMENTS
+from oms.venue.replication.packed_file import PACKED, PackedFile, is_packed
 from perf import order_flow
 from perf.builds_in_turn import OWN
 from perf.figures import Figures, quantiles, show

@@ -23,7 +23,7 @@ import msgspec
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms.admin.samples import replay_config
-from oms.chaos.http_requests import AnswerReader, bearer, write_request
+from oms.check.chaos.http_requests import AnswerReader, bearer, write_request
 from oms.config import UserConfig
 from oms.datadir.folder import load_gateway, to_toml
 from oms.local.venue import LocalVenue, VenueError

@@ -19,7 +19,7 @@ from tempfile import TemporaryDirectory
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms.datadir.processes import HISTORY
-from oms.transport.process_start import raise_open_files
+from oms.wire.transport.process_start import raise_open_files
 from perf.bench_full import WARM_UP_S
 from perf.builds_in_turn import OWN, build_folder
 from perf.figures import Figures, quantiles, show

@@ -22,10 +22,10 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 from oms.admin.samples import replay_config
 from oms.bounds import ELECTION_TIMEOUT_MS
 from oms.datadir.processes import HISTORY
-from oms.history.store import FILE
 from oms.local.venue import LocalVenue
-from oms.replay import runner
-from oms.replay.stream import SessionStream
+from oms.replay.sending import runner
+from oms.replay.sending.stream import SessionStream
+from oms.venue.history.store import FILE
 from perf import report_workload
 from perf.figures import progress, quantiles, show
 from perf.host_usage import HostUsage

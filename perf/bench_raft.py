@@ -32,9 +32,9 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms._core import Engine
 from oms.bounds import BATCH_COMMANDS_MAX
-from oms.node.event_log import EventLog
-from oms.replication.port import OnCommit, OnSkip
-from oms.replication.raft_log import RaftLog
+from oms.venue.node.events.event_log import EventLog
+from oms.venue.replication.port import OnCommit, OnSkip
+from oms.venue.replication.raft_log import RaftLog
 from perf import disk, order_flow
 from perf.figures import Figures, progress, quantiles, show
 from perf.host_usage import HostUsage

@@ -23,9 +23,9 @@ from typing import Final
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from oms.gateways.http.reports.reading import json_objects
-from oms.history.pages import Page
-from oms.history.positions import Key
-from oms.history.reports import REPORTS, Report, Selection
+from oms.venue.history.reading.pages import Page
+from oms.venue.history.reading.positions import Key
+from oms.venue.history.reading.reports import REPORTS, Report, Selection
 from perf.figures import show_host
 from perf.report_workload import SELECTIONS, build, page_starts
 from perf.yardsticks import HostSpeed

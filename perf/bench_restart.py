@@ -39,8 +39,9 @@ from oms.client.errors import ClientError
 from oms.config import VenueConfig
 from oms.local.venue import LocalVenue, VenueError
 from oms.messages.link import CreateSnapshot, SnapshotMade
-from oms.replay import flow, runner, synthetic
-from oms.replication.snapshot_file import newest_first
+from oms.replay import synthetic
+from oms.replay.sending import flow, runner
+from oms.venue.replication.snapshot_file import newest_first
 from perf.disk import sync_alone
 from perf.figures import Figures, progress, quantiles, show
 from perf.open_loop import OpenLoop

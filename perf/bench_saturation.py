@@ -21,9 +21,9 @@ from msgspec.structs import replace
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
-from oms.history.store import tables_of
 from oms.local.venue import LocalVenue
-from oms.node.event_file import EVENTS
+from oms.venue.history.store import tables_of
+from oms.venue.node.events.event_file import EVENTS
 from perf.bench_history import wait_for_rows
 from perf.bench_rest import processor_s
 from perf.bench_steady import Load, statuses

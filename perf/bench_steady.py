@@ -38,8 +38,9 @@ from oms.config import VenueConfig
 from oms.local.venue import LocalVenue, VenueError
 from oms.messages.link import Status
 from oms.messages.words import NS_PER_MS
-from oms.replay import flow, runner, synthetic
-from oms.replay.stream import SessionStream
+from oms.replay import synthetic
+from oms.replay.sending import flow, runner
+from oms.replay.sending.stream import SessionStream
 from perf.disk import SyncProbe
 from perf.figures import Figures, progress, show
 from perf.host_usage import HostUsage

@@ -21,8 +21,8 @@ from typing import Final, NamedTuple
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
-from oms.chaos import networks
-from oms.chaos.relay import Relays
+from oms.check.chaos import networks
+from oms.check.chaos.relay import Relays
 from oms.local.venue import LocalVenue
 from perf.builds_in_turn import Run
 from perf.delay_line import delayed

@@ -12,12 +12,12 @@ from typing import Final, NamedTuple
 from msgspec.structs import replace
 
 from oms.gateways.fix.translate import Translator
-from oms.link.directory import DirectoryIndex
 from oms.messages import commands as c
 from oms.messages.enums import CommandKind, NameOption, Side, TimeInForce
 from oms.messages.packing import pack_batch
 from oms.messages.records import BATCH_HEADER, ORDER
 from oms.messages.views import Directory
+from oms.venue.link.directory import DirectoryIndex
 from perf.bench_engine import NEVER
 
 DAY: Final = b"0"  # These are values of TimeInForce (59).

@@ -17,7 +17,7 @@ import numpy as np
 import numpy.typing as npt
 
 from oms.lab import Market
-from oms.replay.databento import IN_SNAPSHOT, RECORD
+from oms.replay.formats.databento import IN_SNAPSHOT, RECORD
 from oms.replay.lobster import NS
 from oms.replay.packed_file import open_packed
 

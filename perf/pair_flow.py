@@ -5,8 +5,8 @@ The benchmarks of market data, reports and the export load their venues with it.
 
 import numpy as np
 
-from oms.replay.flow import Flow, build
 from oms.replay.lobster import MESSAGE, Kind
+from oms.replay.sending.flow import Flow, build
 
 SYMBOL = "AAPL"
 PRICE = 5_850_000

@@ -11,7 +11,7 @@ from oms.local.past_log import write_past
 from oms.local.venue import LocalVenue
 from oms.messages.packing import pack_batch
 from oms.messages.records import BATCH_HEADER
-from oms.node.genesis import load_entries
+from oms.venue.node.genesis import load_entries
 from perf import order_flow
 
 SEED: Final = 1

@@ -16,7 +16,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
-from oms.replication.raft_log import RaftLog
+from oms.venue.replication.raft_log import RaftLog
 
 NODE_IDS: Final = ("n1", "n2", "n3")
 COLLECT_S: Final = 20.0  # for the others to be done, once the first is

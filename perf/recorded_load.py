@@ -20,7 +20,7 @@ import numpy as np
 from oms.client.feed import FeedReader
 from oms.local.venue import LocalVenue
 from oms.replay import recording
-from oms.replay.flow import NO_ORDER, build
+from oms.replay.sending.flow import NO_ORDER, build
 from perf import timed_client
 from perf.bench_fix import SYMBOL, OuchLine
 from perf.builds_in_turn import NoFigure

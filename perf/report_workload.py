@@ -15,14 +15,14 @@ from typing import Final
 
 from oms.admin.genesis import build_genesis
 from oms.config import AccountConfig, FeesConfig, InstrumentConfig, UserConfig, VenueConfig
-from oms.history import reports
-from oms.history.following import follow, open_projector
-from oms.history.reports import Report, Selection
-from oms.history.store import Store, into
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import OUCH_POLICY, OrdType, Phase, Side, TimeInForce
 from oms.messages.packing import pack_batch
+from oms.venue.history.reading import reports
+from oms.venue.history.reading.reports import Report, Selection
+from oms.venue.history.store import Store, into
+from oms.venue.history.writing.following import follow, open_projector
 
 BUSY: Final = tuple(range(1, 21))
 RARE, FEES, THIN, DEEP = 21, 22, 6, 7  # Two accounts and two instruments.

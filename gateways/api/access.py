@@ -6,9 +6,9 @@ one. A user who may not read an account sees only their own orders (docs/referen
 
 from collections.abc import Sequence
 
-from oms.gateways.api import contract as c
 from oms.gateways.api.names import Asker, Names
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.problems import Refusal
 from oms.messages.account_readers import may_read
 from oms.messages.enums import Entitlement, OrdStatus
 from oms.messages.order import OrderState

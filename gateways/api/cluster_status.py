@@ -7,8 +7,8 @@ as down once the gateway has received no status from it for DOWN_AFTER_MS.
 from collections.abc import Iterable
 from typing import Final
 
-from oms.gateways.api import contract as c
-from oms.gateways.api.text import write_time
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.text import write_time
 from oms.gateways.api.venue import Venue
 from oms.messages.link import Status
 from oms.messages.words import NS_PER_MS

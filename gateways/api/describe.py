@@ -12,13 +12,13 @@ from msgspec.structs import replace
 
 from oms.admin.quantity_limits import is_unbound
 from oms.bounds import EVENT_BYTES, ORDER_QTY_MAX
-from oms.gateways.api import contract as c
-from oms.gateways.api import fields, ticks
-from oms.gateways.api import stream_messages as m
+from oms.gateways.api import ticks
 from oms.gateways.api.names import Label, Names
-from oms.gateways.api.order_states import Fill, Rejection
-from oms.gateways.api.text import AMOUNTS_KEPT, write_decimal, write_time
-from oms.history.queries.minutes import FOREVER
+from oms.gateways.api.orders.order_states import Fill, Rejection
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema import fields
+from oms.gateways.api.schema import stream_messages as m
+from oms.gateways.api.schema.text import AMOUNTS_KEPT, write_decimal, write_time
 from oms.messages import words
 from oms.messages.enums import DayLimit, EventKind
 from oms.messages.event_records import (
@@ -50,6 +50,7 @@ from oms.messages.terms import NO_TERMS, Unit, named_terms
 from oms.messages.trips import is_canceled_by_limit
 from oms.messages.views import AccountView, BookView, InstrumentView, LevelView, PositionView
 from oms.messages.words import MONEY_DIGITS
+from oms.venue.history.queries.minutes import FOREVER
 
 _AVERAGE_DIGITS: Final = 6
 

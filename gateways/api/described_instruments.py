@@ -6,9 +6,9 @@ which few change between two requests. At most one description is kept for each 
 
 from msgspec.structs import replace
 
-from oms.gateways.api import contract as c
 from oms.gateways.api import describe
 from oms.gateways.api.names import Names
+from oms.gateways.api.schema import contract as c
 from oms.messages.views import InstrumentView
 
 

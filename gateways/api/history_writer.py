@@ -16,10 +16,10 @@ from oms.datadir import history_failure
 from oms.datadir.folder import is_of_several
 from oms.datadir.processes import HISTORY, Program
 from oms.datadir.programs import PROGRAMS
-from oms.history import damage_mark
-from oms.history.store import tables_of
 from oms.runtime.children import child_environment
 from oms.runtime.process_log import Log
+from oms.venue.history import damage_mark
+from oms.venue.history.store import tables_of
 
 PAUSE_MIN_S: Final = 1.0
 PAUSE_MAX_S: Final = 60.0

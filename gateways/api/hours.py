@@ -13,15 +13,15 @@ from msgspec import Meta
 
 from oms.admin.trading_day import date_of
 from oms.config import SettingsError
-from oms.gateways.api import contract as c
 from oms.gateways.api.calls import Answer, Call, NoParameters
-from oms.gateways.api.fields import TradingDate
-from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.api.text import write_time
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.fields import TradingDate
+from oms.gateways.api.schema.problems import Refusal, wrong_field
+from oms.gateways.api.schema.text import write_time
 from oms.gateways.api.venue import Venue
 from oms.messages.enums import Phase
-from oms.timetable import paper_days
-from oms.timetable.timetable import DAYS_SEEN, Hours, Plan, Timetable
+from oms.venue.timetable import paper_days
+from oms.venue.timetable.timetable import DAYS_SEEN, Hours, Plan, Timetable
 
 _ALL_DAY: Final[Plan] = ((0, Phase.CONTINUOUS), (24 * 60 * 60, None))
 

@@ -10,8 +10,8 @@ from difflib import get_close_matches
 from itertools import islice
 from typing import Final, NamedTuple
 
-from oms.gateways.api.problems import wrong_field
-from oms.gateways.api.scale_history import ScaleHistory, scale_at
+from oms.gateways.api.schema.problems import wrong_field
+from oms.gateways.api.stored.scale_history import ScaleHistory, scale_at
 from oms.messages.directory_parts import credential_keys, session_in, user_in
 from oms.messages.enums import CredentialKind, Entitlement, Protocol, SessionOption
 from oms.messages.row_keys import RowKeys

@@ -11,8 +11,8 @@ from collections.abc import Callable, Iterable
 from typing import Final
 
 from oms.gateways.api import translate
-from oms.gateways.api.contract import OrderChange
-from oms.gateways.api.order_states import OrderStates
+from oms.gateways.api.orders.order_states import OrderStates
+from oms.gateways.api.schema.contract import OrderChange
 from oms.messages.commands import Meant, NewOrder
 from oms.messages.order import OrderState
 from oms.messages.views import InstrumentView

@@ -8,10 +8,10 @@ from collections.abc import Sequence
 from enum import StrEnum
 from typing import Final
 
+from oms.gateways.api.auth.token_seals import is_sealed
 from oms.gateways.api.calls import Call
 from oms.gateways.api.names import Asker, Names
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.token_seals import is_sealed
+from oms.gateways.api.schema.problems import Refusal
 from oms.messages.enums import Entitlement
 
 

@@ -6,22 +6,22 @@ Called by the servers of HTTP and gRPC, which bring connections.
 from collections.abc import Iterable
 from pathlib import Path
 
+from oms.gateways.api.auth.identity import Identity
+from oms.gateways.api.auth.key_guard import KeyGuard
+from oms.gateways.api.auth.limits import Limits
+from oms.gateways.api.auth.logins import Logins
 from oms.gateways.api.calls import Shared
-from oms.gateways.api.identity import Identity
-from oms.gateways.api.key_guard import KeyGuard
-from oms.gateways.api.limits import Limits
-from oms.gateways.api.logins import Logins
-from oms.gateways.api.past_days import NO_TABLES, NO_WRITER, Writer
-from oms.gateways.api.stream import Streams
+from oms.gateways.api.stored.past_days import NO_TABLES, NO_WRITER, Writer
+from oms.gateways.api.streams.stream import Streams
 from oms.gateways.api.venue import Venue
 from oms.gateways.api.venue_facts import NO_FILES, NO_SIMULATION, HostFiles, Simulation
 from oms.gateways.login_guard import PasswordGuard
 from oms.gateways.login_throttle import API_PASSWORDS
 from oms.gateways.tcp.password_pool import PasswordPool
-from oms.link.commands import VenueLink
-from oms.link.directory import DirectoryIndex
-from oms.link.events import Clock
 from oms.runtime.process_log import Log
+from oms.venue.link.commands import VenueLink
+from oms.venue.link.directory import DirectoryIndex
+from oms.venue.link.events import Clock
 
 
 class ApiService:

@@ -5,7 +5,7 @@ Each transport maps them to its close codes or statuses. The values are the text
 
 from enum import Enum
 
-from oms.gateways.api.problems import SEE_LOG
+from oms.gateways.api.schema.problems import SEE_LOG
 from oms.gateways.revocation import REVOKED
 
 

@@ -7,8 +7,8 @@ It also rounds the moving limit of a trailing stop-limit order to the tick.
 from typing import Final
 
 from oms.gateways.api.names import Names
-from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.api.text import write_decimal
+from oms.gateways.api.schema.problems import Refusal, wrong_field
+from oms.gateways.api.schema.text import write_decimal
 from oms.messages.commands import NewOrder, ReplaceOrder
 from oms.messages.enums import OrdType, Side
 from oms.messages.order import OrderState

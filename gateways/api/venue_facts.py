@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 
 from oms.datadir.drill_mark import DrillMark
 from oms.datadir.paper_mark import PaperMark
-from oms.timetable.timetable import Timetable
+from oms.venue.timetable.timetable import Timetable
 
 
 class HostFiles(NamedTuple):

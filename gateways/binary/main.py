@@ -9,8 +9,8 @@ import sys
 from oms.gateways import process
 from oms.gateways.binary.session import Session
 from oms.gateways.tcp.listener import TcpListener
-from oms.link.directory import DirectoryIndex
-from oms.plane.link import PathCounts
+from oms.venue.link.directory import DirectoryIndex
+from oms.venue.plane.link import PathCounts
 
 
 class Gateway(process.GatewayProcess):

@@ -8,8 +8,8 @@ from collections.abc import Iterable
 from functools import lru_cache
 
 from oms.gateways.tcp.actions import Action, ReadInstruments
-from oms.link.directory import DirectoryIndex
 from oms.messages.views import InstrumentView
+from oms.venue.link.directory import DirectoryIndex
 from oms.wire import extensions
 from oms.wire.open_orders import packet
 

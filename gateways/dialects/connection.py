@@ -12,13 +12,13 @@ from typing import Any, Final
 
 import msgspec
 
-from oms.gateways.api import contract as c
+from oms.gateways.api.auth.logins import Login
 from oms.gateways.api.calls import HttpRequest
-from oms.gateways.api.logins import Login
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.stream import Stream
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.schema.stream_messages import Subscribe
 from oms.gateways.api.stream_end import End
-from oms.gateways.api.stream_messages import Subscribe
+from oms.gateways.api.streams.stream import Stream
 from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.endpoint import DialectEndpoint, Sender
 from oms.gateways.dialects.key_secrets import KeySecrets

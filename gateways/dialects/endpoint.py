@@ -9,11 +9,11 @@ from collections.abc import Callable, Iterable, Mapping
 from ipaddress import ip_address
 from typing import Final, NamedTuple
 
-from oms.gateways.api import limits
+from oms.gateways.api.auth import limits
+from oms.gateways.api.auth.logins import Login
 from oms.gateways.api.calls import Call, HttpRequest, NoParameters, Route, Shared, fault
-from oms.gateways.api.logins import Login
 from oms.gateways.api.names import Asker
-from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.schema.problems import Refusal, wrong_field
 from oms.gateways.dialects.pending_buys import PendingBuys
 from oms.gateways.dialects.rate_headers import RateHeaders, Usage
 from oms.gateways.dialects.service_limits import ServiceLimits

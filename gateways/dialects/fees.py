@@ -7,8 +7,8 @@ Both dialects call this module. A calculation of what an account can pay must in
 from decimal import Decimal
 from typing import Final, NamedTuple
 
-from oms.gateways.api import contract as c
 from oms.gateways.api import describe
+from oms.gateways.api.schema import contract as c
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.table import DialectRequest
 from oms.messages.link import GetAccount

@@ -1,6 +1,6 @@
 """Public trades and summaries of any period, for the market data of both dialects.
 
-The data comes from `gateways/api/trade_history.py`. Times are in nanoseconds, all bounds are
+The data comes from `gateways/api/following/trade_history.py`. Times are in nanoseconds, all bounds are
 inclusive, and busted trades are left out. Each function raises a Refusal if the start of its period
 is not available. A request for the newest rows that has no start returns the rows that exist.
 """
@@ -8,13 +8,13 @@ is not available. A request for the newest rows that has no start returns the ro
 from decimal import Decimal
 from typing import Final, NamedTuple
 
-from oms.gateways.api.adjusted_bars import adjusted_price, in_present_shares
-from oms.gateways.api.candles import Candle, amount_of, candle_of
+from oms.gateways.api.following.trade_history import DIGITS, BarQuery
+from oms.gateways.api.prices.adjusted_bars import adjusted_price, in_present_shares
+from oms.gateways.api.prices.candles import Candle, amount_of, candle_of
 from oms.gateways.api.steps import in_steps
-from oms.gateways.api.trade_history import DIGITS, BarQuery
 from oms.gateways.dialects.table import DialectRequest
-from oms.history.queries import minutes
-from oms.history.queries.minutes import TradeRange
+from oms.venue.history.queries import minutes
+from oms.venue.history.queries.minutes import TradeRange
 
 FOREVER: Final = minutes.FOREVER
 

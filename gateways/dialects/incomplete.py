@@ -6,11 +6,11 @@ bots whose lists are complete, because the gateway cannot find out whether the o
 
 from typing import Final
 
-from oms.gateways.api.cutoffs import Cutoff
-from oms.gateways.api.text import write_time
+from oms.gateways.api.orders.cutoffs import Cutoff
+from oms.gateways.api.schema.text import write_time
 from oms.gateways.dialects import history
 from oms.gateways.dialects.table import DialectRequest, Response
-from oms.history.gaps import MissingDays
+from oms.venue.history.gaps import MissingDays
 
 HEADER: Final = b"quorate-incomplete"
 

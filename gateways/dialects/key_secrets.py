@@ -6,10 +6,10 @@ and streamed responses use this module.
 
 from typing import Final
 
-from oms.gateways.api.logins import Login
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.stream import Stream
+from oms.gateways.api.auth.logins import Login
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.api.stream_end import End
+from oms.gateways.api.streams.stream import Stream
 from oms.gateways.dialects.endpoint import DialectEndpoint
 
 PERIOD_S: Final = 1.0

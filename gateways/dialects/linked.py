@@ -10,10 +10,10 @@ from typing import NamedTuple
 
 from msgspec.structs import asdict
 
-from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
-from oms.gateways.api.links import find_own, shape_of
-from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.handlers.links import find_own, shape_of
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.problems import Refusal, wrong_field
 from oms.gateways.api.steps import in_steps
 from oms.gateways.dialects.table import DialectRequest
 

@@ -9,12 +9,12 @@ import sqlite3
 from decimal import Decimal
 from itertools import takewhile
 
-from oms.gateways.api import contract as c
+from oms.gateways.api.schema import contract as c
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.table import DialectRequest
-from oms.history.queries.account_fills import position_after
 from oms.messages.enums import Side
 from oms.messages.words import MONEY_DIGITS
+from oms.venue.history.queries.account_fills import position_after
 
 
 class PositionTracker:

@@ -11,16 +11,17 @@ from uuid import uuid4
 
 import msgspec
 
-from oms.gateways.api import access, describe, order_lists
-from oms.gateways.api import contract as c
+from oms.gateways.api import access, describe
 from oms.gateways.api.calls import convert
-from oms.gateways.api.channels import AccountContent
-from oms.gateways.api.field_errors import wrong
-from oms.gateways.api.fields import Decimal as Amount
-from oms.gateways.api.order_states import OrderStates
-from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.following.channels import AccountContent
+from oms.gateways.api.handlers import order_lists
+from oms.gateways.api.orders.order_states import OrderStates
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.field_errors import wrong
+from oms.gateways.api.schema.fields import Decimal as Amount
+from oms.gateways.api.schema.problems import Refusal, wrong_field
+from oms.gateways.api.schema.text import read_time, write_time
 from oms.gateways.api.steps import in_steps
-from oms.gateways.api.text import read_time, write_time
 from oms.gateways.dialects.table import DialectRequest
 from oms.messages.order import OrderState
 from oms.messages.views import AccountView

@@ -1,12 +1,12 @@
 """Reports the gateway's rate limits in the headers that each service uses. Pure.
 
-The gateway has one bucket each for a user's orders, cancels and reads (`gateways/api/limits.py`).
+The gateway has one bucket each for a user's orders, cancels and reads (`gateways/api/auth/limits.py`).
 """
 
 from collections.abc import Callable
 from typing import NamedTuple
 
-from oms.gateways.api.limits import WINDOW_S, Header, Left
+from oms.gateways.api.auth.limits import WINDOW_S, Header, Left
 
 
 class Usage(NamedTuple):

@@ -7,7 +7,7 @@ so it allows every burst that the service allows in one period.
 from collections.abc import Callable, Collection
 from typing import NamedTuple
 
-from oms.gateways.api.limits import Allowance, Left, Limits
+from oms.gateways.api.auth.limits import Allowance, Left, Limits
 
 
 class Published(NamedTuple):

@@ -15,10 +15,10 @@ from typing import Final, NamedTuple, TypeVar
 
 import msgspec
 
+from oms.gateways.api.auth.limits import Header, Limits
 from oms.gateways.api.calls import Call, HttpRequest, RequestParts, Route, carry_out
-from oms.gateways.api.limits import Header, Limits
-from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.api.stream import Stream
+from oms.gateways.api.schema.problems import Refusal, wrong_field
+from oms.gateways.api.streams.stream import Stream
 from oms.gateways.dialects.pending_buys import PendingBuys
 from oms.gateways.dialects.service_limits import Published
 

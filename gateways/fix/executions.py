@@ -22,7 +22,6 @@ from oms.gateways.fix.subjects import (
 )
 from oms.gateways.fix.texts import CURRENT, wording_at
 from oms.gateways.fix.wording import Wording
-from oms.link.directory import DirectoryIndex
 from oms.messages.enums import EventFlag, EventKind, FixVersion, Liquidity, OrdStatus
 from oms.messages.event_records import OrderName, echo_of, pick
 from oms.messages.first_orders import FirstOrder
@@ -31,6 +30,7 @@ from oms.messages.links import membership_at
 from oms.messages.reasons import CancelReason, NameReject, RestatedReason
 from oms.messages.scale_marks import marked_scales, marked_scales_at
 from oms.messages.words import MONEY_DIGITS
+from oms.venue.link.directory import DirectoryIndex
 from oms.wire.fix import Field
 from oms.wire.fix_values import write_decimal, write_time
 

@@ -15,7 +15,7 @@ from oms.gateways.fix.process import FixProcess
 from oms.gateways.fix.session import Session
 from oms.gateways.fix.venue_link import FixLink
 from oms.gateways.tcp.listener import TcpListener
-from oms.link.directory import DirectoryIndex
+from oms.venue.link.directory import DirectoryIndex
 
 
 class Gateway(FixProcess):

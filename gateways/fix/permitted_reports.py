@@ -11,10 +11,10 @@ from typing import Final, override
 
 from oms.gateways.fix.reports import Message, Reporter
 from oms.gateways.fix.totals import is_of_list
-from oms.link.directory import DirectoryIndex
 from oms.messages.account_readers import may_read
 from oms.messages.enums import Entitlement
 from oms.messages.event_records import pick
+from oms.venue.link.directory import DirectoryIndex
 
 _SUBJECT: Final = pick("session_id", "account_id", "qty")
 _DROP_COPY: Final = int(Entitlement.DROP_COPY)

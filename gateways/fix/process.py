@@ -15,8 +15,8 @@ from oms.gateways.fix.listing import Listing
 from oms.gateways.fix.wire_log import LoggedConnection, WireLog
 from oms.gateways.process import GatewayProcess
 from oms.gateways.tcp.listener import MakeSession, TcpListener
-from oms.link.directory import DirectoryIndex
 from oms.runtime.process_log import Log
+from oms.venue.link.directory import DirectoryIndex
 
 
 class FixProcess(GatewayProcess):

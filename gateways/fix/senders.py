@@ -8,8 +8,8 @@ from collections.abc import Mapping
 from typing import Final
 
 from oms.config.fix import VALUE_BYTES_MAX, FixSettings
-from oms.link.directory import NOBODY, Credentials, DirectoryIndex
 from oms.messages.enums import Protocol
+from oms.venue.link.directory import NOBODY, Credentials, DirectoryIndex
 
 Logon = Mapping[bytes, bytes]
 

@@ -35,11 +35,11 @@ from oms.gateways.session_stream import BrokenStream, SessionStream
 from oms.gateways.tcp import actions as tcp
 from oms.gateways.tcp.actions import Action, CheckPassword, Close, ResumeReading, StartLogin
 from oms.gateways.tcp.held import Held
-from oms.link.directory import NOBODY, DirectoryIndex
-from oms.link.window import Farewell, LoggedIn
 from oms.messages.enums import LogoutOption, Opening
 from oms.messages.link import Orders
 from oms.messages.views import OrderView
+from oms.venue.link.directory import NOBODY, DirectoryIndex
+from oms.venue.link.window import Farewell, LoggedIn
 from oms.wire.errors import ProtocolError
 from oms.wire.fix import Field, Framer, parse
 from oms.wire.fix_values import NS

@@ -11,10 +11,10 @@ from typing import Final
 import msgspec
 
 from oms.gateways.fix.pieces import Piece, Totals
-from oms.link.asker import Question
-from oms.link.commands import Gateway, VenueLink
-from oms.link.steps import Job
 from oms.messages.link import Records, ReplayEvents
+from oms.venue.link.asker import Question
+from oms.venue.link.commands import Gateway, VenueLink
+from oms.venue.link.steps import Job
 
 TOTALS_MAX: Final = 256
 

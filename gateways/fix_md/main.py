@@ -12,7 +12,7 @@ from oms.gateways.fix_md.market import Market
 from oms.gateways.fix_md.server import LoggedSubscriber, Server
 from oms.gateways.fix_md.session import Session, Shared
 from oms.gateways.itch.link import PublisherLink
-from oms.link.directory import DirectoryIndex
+from oms.venue.link.directory import DirectoryIndex
 
 
 class BooksLink(PublisherLink):

@@ -13,7 +13,7 @@ from oms.gateways.fix_md.market import Market
 from oms.gateways.fix_md.session import Session
 from oms.gateways.tcp.connection import Connection
 from oms.gateways.tcp.listener import TcpListener
-from oms.link.directory import DirectoryIndex
+from oms.venue.link.directory import DirectoryIndex
 
 SHARE_NS: Final = 1_000_000  # After this time in one turn, a client begins no further message.
 

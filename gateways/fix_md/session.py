@@ -29,8 +29,8 @@ from oms.gateways.fix_md.request_fields import Fields
 from oms.gateways.fix_md.requests import Requests
 from oms.gateways.tcp import actions as tcp
 from oms.gateways.tcp.actions import Action, CheckPassword, Close, PauseReading, ResumeReading
-from oms.link.directory import NOBODY, DirectoryIndex
-from oms.link.window import LoggedIn
+from oms.venue.link.directory import NOBODY, DirectoryIndex
+from oms.venue.link.window import LoggedIn
 from oms.wire.errors import ProtocolError
 from oms.wire.fix import Framer, parse
 

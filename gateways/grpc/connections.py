@@ -10,8 +10,8 @@ import socket
 from typing import Final
 
 from oms.gateways.connection_limit import describe_limit
-from oms.metrics.sheet import Sheet
 from oms.runtime.process_log import Log
+from oms.venue.metrics.sheet import Sheet
 
 PERIOD_S: Final = 10.0
 

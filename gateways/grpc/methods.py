@@ -10,8 +10,8 @@ from typing import Final, NamedTuple
 from google.protobuf.message import Message
 
 from oms.gateways.api.calls import JsonObject, RequestParts, Route
-from oms.gateways.api.problems import wrong_field
-from oms.gateways.api.routes import ROUTES
+from oms.gateways.api.handlers.routes import ROUTES
+from oms.gateways.api.schema.problems import wrong_field
 from oms.grpc import quorate_pb2 as pb
 
 _ROUTES: Final = {f"{route.method} {route.path}": route for route in ROUTES}

@@ -9,16 +9,16 @@ import asyncio
 from collections.abc import AsyncIterator
 from typing import Final
 
+from oms.gateways.api.auth.logins import Login
 from oms.gateways.api.calls import Shared
-from oms.gateways.api.logins import Login
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.api.steps import in_steps
 from oms.gateways.api.stream_end import End
-from oms.gateways.api.turns import Pacing
+from oms.gateways.api.streams.turns import Pacing
 from oms.gateways.grpc.session_call import SessionCall
 from oms.grpc import quorate_pb2 as pb
-from oms.link.commands import VenueLink
 from oms.messages.link import Records, ReplaySession
+from oms.venue.link.commands import VenueLink
 from oms.wire.event_runs import numbered
 
 PIECE_WITHIN_S: Final = 15.0

@@ -11,7 +11,7 @@ from google.rpc.error_details_pb2 import BadRequest, ErrorInfo, RetryInfo
 from google.rpc.status_pb2 import Status
 from grpc import StatusCode
 
-from oms.gateways.api.problems import CODES, REFUSED, Refusal
+from oms.gateways.api.schema.problems import CODES, REFUSED, Refusal
 from oms.gateways.grpc.messages import to_message
 
 DOMAIN: Final = "quorate"

@@ -6,9 +6,9 @@
 from itertools import groupby
 from typing import Final
 
-from oms.gateways.api.client_stream import ClientStream
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.api.stream_end import End
+from oms.gateways.api.streams.client_stream import ClientStream
 from oms.gateways.grpc.hooks import StreamOutlet
 from oms.gateways.grpc.refusals import shortened
 from oms.gateways.grpc.trade_messages import event_of

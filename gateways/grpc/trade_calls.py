@@ -10,16 +10,16 @@ from typing import Final
 from grpc.aio import ServicerContext
 
 from oms.gateways.api.calls import Shared
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.stream import Streams
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.api.stream_end import End
+from oms.gateways.api.streams.stream import Streams
 from oms.gateways.grpc.calls import caller, end_stream, first_message, refuse
 from oms.gateways.grpc.hooks import GrpcHooks, StreamOutlet
 from oms.gateways.grpc.previous_day import PreviousDay
 from oms.gateways.grpc.trade import Trade
 from oms.gateways.grpc.trade_login import read_login
 from oms.grpc import quorate_pb2 as pb
-from oms.link.commands import VenueLink
+from oms.venue.link.commands import VenueLink
 
 NAME: Final = f"/{pb.DESCRIPTOR.services_by_name['Quorate'].full_name}/Trade"
 

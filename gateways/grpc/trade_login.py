@@ -5,7 +5,7 @@
 
 from typing import NamedTuple
 
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.grpc.messages import read
 from oms.gateways.grpc.methods import part
 from oms.grpc import quorate_pb2 as pb

@@ -8,12 +8,12 @@ from collections.abc import AsyncIterator, Iterable
 import msgspec
 from starlette.types import Receive, Scope, Send
 
+from oms.gateways.api.auth.limits import Header
 from oms.gateways.api.calls import HttpRequest
-from oms.gateways.api.followed_topic import UsedTopics
-from oms.gateways.api.limits import Header
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.stream import Stream, Streams
+from oms.gateways.api.nodes.followed_topic import UsedTopics
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.api.stream_end import End
+from oms.gateways.api.streams.stream import Stream, Streams
 from oms.gateways.dialects.alpaca.dialect import ALPACA
 from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.dialects.endpoint import DialectEndpoint, OpenedResponse

@@ -9,7 +9,7 @@ from typing import Final
 
 import httptools
 
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.http.request_head import CHUNKED, feed, malformed
 
 BODY_BYTES_MAX: Final = 64 << 10

@@ -9,7 +9,7 @@ from collections.abc import Iterable
 from functools import lru_cache
 from typing import Final
 
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema.problems import Refusal
 from oms.runtime.addresses import split_address
 
 _LOOPBACK: Final = ("127.0.0.1", "localhost", "[::1]")

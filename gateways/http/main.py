@@ -11,13 +11,13 @@ from oms.admin.operation import ApiSecrets
 from oms.config import GatewaySettings
 from oms.datadir import reset_mark
 from oms.gateways import process
-from oms.gateways.api.own_key import OwnKey
+from oms.gateways.api.auth.own_key import OwnKey
 from oms.gateways.api.process import ApiProcess
 from oms.gateways.http.admin.performing import HostFacts
 from oms.gateways.http.hooks import NO_HTTP_HOOKS, HttpHooks
 from oms.gateways.http.server import HttpServer
-from oms.link.directory import DirectoryIndex
 from oms.runtime.process_log import Log
+from oms.venue.link.directory import DirectoryIndex
 
 
 class Gateway(ApiProcess):

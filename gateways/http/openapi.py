@@ -13,8 +13,8 @@ from typing import Final
 import msgspec
 
 from oms.gateways.api.calls import Route
-from oms.gateways.api.contract import Link, LinkedOrder, Order, Problem
-from oms.gateways.api.problems import CODES, REFUSED
+from oms.gateways.api.schema.contract import Link, LinkedOrder, Order, Problem
+from oms.gateways.api.schema.problems import CODES, REFUSED
 from oms.gateways.http.openapi_types import Json, add_formats, query_schema
 from oms.messages.enums import Entitlement
 from oms.messages.limits.row import Unit

@@ -10,7 +10,7 @@ from typing import Final
 
 import msgspec
 
-from oms.gateways.api.routes import ROUTES
+from oms.gateways.api.handlers.routes import ROUTES
 from oms.gateways.http import openapi, reference, reference_page
 from oms.gateways.http.admin.operation_routes import operation_routes
 from oms.gateways.http.admin.read_routes import READ_ROUTES

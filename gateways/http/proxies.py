@@ -11,7 +11,7 @@ from functools import lru_cache
 from ipaddress import IPv4Address, IPv6Address, ip_address, ip_network
 from typing import Final
 
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema.problems import Refusal
 
 FORWARDED_FOR: Final = b"x-forwarded-for"
 _PREFIX: Final = re.compile(rb"(?:/[-\w.~%]+)*")

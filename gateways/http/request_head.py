@@ -9,9 +9,9 @@ from typing import Final, NamedTuple
 
 import httptools
 
+from oms.gateways.api.auth.limits import Header
 from oms.gateways.api.calls import HttpRequest
-from oms.gateways.api.limits import Header
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema.problems import Refusal
 
 CHUNKED: Final = -1  # This length stands for a body in the chunked transfer coding.
 

@@ -7,11 +7,11 @@ from collections.abc import Callable
 from typing import ClassVar, Final
 
 from oms.gateways.itch.days import PIECE_BYTES, Days
-from oms.link.asker import Question
-from oms.link.commands import Gateway, VenueLink
-from oms.link.directory import DirectoryIndex
-from oms.link.steps import Job
 from oms.messages.link import Interests, ReplaySession
+from oms.venue.link.asker import Question
+from oms.venue.link.commands import Gateway, VenueLink
+from oms.venue.link.directory import DirectoryIndex
+from oms.venue.link.steps import Job
 
 PART_BYTES: Final = 16 << 10  # A session counts these packets in a fraction of a step.
 

@@ -1,7 +1,7 @@
 """Reads the requests of ZeroMQ readers, each with the key of the connection that sent it.
 
 Called by `zmq_feed.py`. libzmq checks a key only when a connection is made, so a revoked key has to
-be recognized in each request. `oms.link.zmq_readable` does not provide a message's metadata; its
+be recognized in each request. `oms.venue.link.zmq_readable` does not provide a message's metadata; its
 header explains why `look` must follow every send.
 """
 
@@ -11,13 +11,13 @@ from typing import Final
 
 import zmq
 
-from oms.plane.zmq_socket import ZmqSocket
 from oms.runtime.process_log import Log
-from oms.transport import sockets
-from oms.transport.connections import Connections
-from oms.transport.keys import ZapHandler
-from oms.transport.process_start import open_files_max
-from oms.transport.request_queue import Request, RequestQueue
+from oms.venue.plane.zmq_socket import ZmqSocket
+from oms.wire.transport import sockets
+from oms.wire.transport.connections import Connections
+from oms.wire.transport.keys import ZapHandler
+from oms.wire.transport.process_start import open_files_max
+from oms.wire.transport.request_queue import Request, RequestQueue
 
 REQUESTS_PER_TURN: Final = 128  # the rest is read in the next turn of the loop
 USER_BYTES_MAX: Final = 5 << 20  # One reader can send all requests that may wait for news.

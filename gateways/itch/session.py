@@ -12,8 +12,8 @@ from oms.gateways.binary import session
 from oms.gateways.binary.session import State
 from oms.gateways.itch.days import Day
 from oms.gateways.tcp.actions import Action, Replay
-from oms.link.directory import Credentials, DirectoryIndex
 from oms.messages.enums import Protocol
+from oms.venue.link.directory import Credentials, DirectoryIndex
 from oms.wire import soupbin
 
 TAKEN_WITHIN_NS: Final = 15_000_000_000  # to read a piece of the stream; beyond: closed

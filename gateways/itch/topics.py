@@ -14,10 +14,10 @@ import msgspec
 from oms.gateways.itch.days import PLACES, Days
 from oms.messages.book_topics import Best, BookMessage, Depth, Statistics, Trades
 from oms.messages.link import Frames, FramesAfterGap
-from oms.transport.topics import ITCH, parse_book
 from oms.wire import frames
 from oms.wire.frames import FrameKind
 from oms.wire.itch_book import ItchBook
+from oms.wire.transport.topics import ITCH, parse_book
 
 TRADES_MAX: Final = 10_000  # in one answer
 _KINDS: Final = {

@@ -19,15 +19,15 @@ from oms.bounds import SYMBOL_BYTES_MAX
 from oms.gateways.itch.days import Days
 from oms.gateways.itch.requests import Requests
 from oms.gateways.itch.topics import answer, last_number, with_gap
-from oms.link.cutoff import Cutoff
-from oms.link.directory import DirectoryIndex
-from oms.link.events import Clock
-from oms.link.standby import Standby
 from oms.messages.link import ANSWER, FORBIDDEN, REFUSAL, FollowTopic, Frames, Refusal
 from oms.runtime.process_log import Log
-from oms.transport import keys, sockets
-from oms.transport.request_queue import Request
-from oms.transport.topics import ITCH, parse_book
+from oms.venue.link.cutoff import Cutoff
+from oms.venue.link.directory import DirectoryIndex
+from oms.venue.link.events import Clock
+from oms.venue.link.standby import Standby
+from oms.wire.transport import keys, sockets
+from oms.wire.transport.request_queue import Request
+from oms.wire.transport.topics import ITCH, parse_book
 
 QUESTIONS_MAX: Final = 8_192  # that wait; beyond: refused
 FOLLOW_WAIT_NS: Final = 5_000_000_000

@@ -14,7 +14,7 @@ from typing import Final
 
 from oms.gateways.certificate import Certificate
 from oms.runtime.process_log import Log
-from oms.transport import own_addresses
+from oms.wire.transport import own_addresses
 
 HANDSHAKE_WITHIN_S: Final = 10.0  # A TLS handshake has the same time limit as a login.
 # Accepting pauses for this long after a failure, such as a lack of file descriptors.

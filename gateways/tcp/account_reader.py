@@ -11,10 +11,10 @@ from typing import Final
 import msgspec
 
 from oms.gateways.tcp.actions import ReadAccount, Replay
-from oms.link.commands import VenueLink
 from oms.messages.event_records import pick
 from oms.messages.link import GetAccount, Records, ReplaySession
 from oms.messages.views import AccountView, Directory
+from oms.venue.link.commands import VenueLink
 from oms.wire.event_runs import numbered
 from oms.wire.extensions import has_names
 

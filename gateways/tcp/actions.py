@@ -11,11 +11,11 @@ import msgspec
 
 from oms.gateways.hooks import Hooks
 from oms.gateways.session_stream import SessionStream
-from oms.link.directory import Credentials, DirectoryIndex
-from oms.link.window import Farewell, LoggedIn
 from oms.messages.commands import OrderCommand
 from oms.messages.link import Orders, Records
 from oms.messages.views import AccountView, InstrumentView, OrderView
+from oms.venue.link.directory import Credentials, DirectoryIndex
+from oms.venue.link.window import Farewell, LoggedIn
 
 
 class CheckPassword(msgspec.Struct, frozen=True, gc=False):

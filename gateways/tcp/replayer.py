@@ -14,11 +14,11 @@ from msgspec.structs import replace
 
 from oms.gateways.session_stream import end_of_part
 from oms.gateways.tcp.actions import Action, Replay, ReplayPreviousDay, Session
-from oms.link.asker import Question
-from oms.link.commands import VenueLink
-from oms.link.events import Clock
-from oms.link.steps import STEP_NS, Job
 from oms.messages.link import Records, ReplaySession
+from oms.venue.link.asker import Question
+from oms.venue.link.commands import VenueLink
+from oms.venue.link.events import Clock
+from oms.venue.link.steps import STEP_NS, Job
 
 # A replay is passed to the session in parts. Some messages cost far more than others, so the number
 # of records in a part adapts to the measured time, within these limits.

@@ -11,8 +11,8 @@ from typing import Final, NoReturn
 import msgspec
 
 from oms.gateways.api.calls import Answer, Call, Route
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.text import write_time
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.schema.text import write_time
 from oms.gateways.testvenue.fault_subjects import Subject, subject_of
 from oms.testvenue.faults.kinds import (
     CANCEL_AND_CLOSE,

@@ -3,7 +3,7 @@
 from typing import Final
 
 from oms.gateways.api.hooks import ApiHooks
-from oms.gateways.api.problems import CODES
+from oms.gateways.api.schema.problems import CODES
 from oms.gateways.api.venue_facts import Simulation
 from oms.gateways.testvenue.hooks import FaultHooks
 

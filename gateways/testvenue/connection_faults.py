@@ -14,8 +14,8 @@ from starlette.types import Receive, Scope, Send
 
 from oms.gateways.api.calls import HttpRequest, Shared, identify
 from oms.gateways.api.names import Names
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.stream import Streams
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.streams.stream import Streams
 from oms.gateways.dialects.alpaca.dialect import ALPACA
 from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.http.protocol import LatestRequest

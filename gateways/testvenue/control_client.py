@@ -9,7 +9,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema.problems import Refusal
 from oms.testvenue import control_socket
 from oms.testvenue.controls import Reply, Request
 

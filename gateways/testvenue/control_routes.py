@@ -11,9 +11,9 @@ from typing import Final, TypeVar
 import msgspec
 
 from oms.gateways.api.calls import Answer, Call, Route
-from oms.gateways.api.contract import Fault
-from oms.gateways.api.problems import Refusal
 from oms.gateways.api.roles import Role, require_administration, require_role
+from oms.gateways.api.schema.contract import Fault
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.testvenue.control_client import ControlClient
 from oms.gateways.testvenue.counterparty_routes import CounterpartyRoutes
 from oms.gateways.testvenue.path_routes import PathRoutes

@@ -7,12 +7,12 @@ request or to one that names no open order, so such a request leaves the fault w
 from functools import partial
 from typing import NamedTuple
 
-from oms.gateways.api import contract as c
-from oms.gateways.api import link_members
 from oms.gateways.api.calls import Call
-from oms.gateways.api.idempotency import default_id
-from oms.gateways.api.order_routes import id_in_path, order_to_change
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.entry import link_members
+from oms.gateways.api.handlers.idempotency import default_id
+from oms.gateways.api.handlers.order_routes import id_in_path, order_to_change
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.problems import Refusal
 from oms.messages.enums import Side
 
 

@@ -14,7 +14,7 @@ from grpc import StatusCode
 from grpc.aio import ServicerContext
 
 from oms.gateways.api.calls import Route
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.grpc.hooks import GrpcHooks, StreamOutlet
 from oms.gateways.testvenue.api_faults import INJECTED, with_faults
 from oms.gateways.testvenue.api_hooks import ApiFaultHooks

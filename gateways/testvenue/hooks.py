@@ -8,11 +8,11 @@ from oms.datadir import paper_mark
 from oms.gateways.hooks import Hooks
 from oms.gateways.testvenue.faults import FaultInjector, LogOut, Outlet, SessionOf
 from oms.gateways.testvenue.missing_close import MissingClose
-from oms.link.commands import VenueLink
 from oms.messages.commands import OrderCommand
 from oms.messages.views import Directory
 from oms.runtime.process_log import Log
 from oms.testvenue.faults.kinds import REASONS, FaultRequest
+from oms.venue.link.commands import VenueLink
 
 
 class FaultHooks(Hooks):

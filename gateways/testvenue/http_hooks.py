@@ -10,7 +10,7 @@ from starlette.types import Receive, Scope, Send
 from oms.datadir import control_on_demand, paper_mark
 from oms.datadir.drill_mark import MarkReader
 from oms.gateways.api.calls import Route
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.api.service import ApiService
 from oms.gateways.api.venue_facts import Simulation
 from oms.gateways.dialects.table import Dialect
@@ -24,7 +24,7 @@ from oms.gateways.testvenue.control_routes import ControlRoutes
 from oms.gateways.testvenue.midnight_hold import MidnightHold
 from oms.gateways.testvenue.request_faults import RequestFaults
 from oms.testvenue.controls import NULL, SOCKET, Request
-from oms.timetable import paper_days
+from oms.venue.timetable import paper_days
 
 DEMO_TIMEOUT_S: Final = 2.0
 

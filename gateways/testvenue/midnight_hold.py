@@ -14,7 +14,7 @@ import msgspec
 
 from oms.admin.trading_day import NS
 from oms.gateways.api.calls import Answer, Call, Route
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.api.venue import Venue
 from oms.gateways.dialects.table import Dialect, DialectRequest, Operation
 from oms.messages.directory_parts import Also, RowSelection
@@ -22,7 +22,7 @@ from oms.messages.enums import Phase
 from oms.messages.link import GetBook, GetDirectory
 from oms.messages.views import BookView, Directory
 from oms.testvenue.large_levels import PAPER_DEPTH, has_large_quotes
-from oms.timetable.paper_days import WAIT_NS_MAX, DayChange
+from oms.venue.timetable.paper_days import WAIT_NS_MAX, DayChange
 
 _POLL_S: Final = 0.02
 _OPENING_NS_MAX: Final = 60 * NS  # Later, missing quotes have another cause, such as a price path.

@@ -15,7 +15,7 @@ from oms.messages.event_records import pick
 from oms.messages.reasons import RejectReason
 from oms.messages.views import Directory
 from oms.testvenue.faults import refusals
-from oms.timetable import paper_days
+from oms.venue.timetable import paper_days
 
 _FOR_CLOSE: Final = int(TimeInForce.AT_THE_CLOSE)
 _PHASE_CHANGED: Final = int(EventKind.PHASE_CHANGED)

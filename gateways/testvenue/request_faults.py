@@ -11,8 +11,8 @@ from typing import Final
 import msgspec
 
 from oms.gateways.api.calls import Answer, Call, Route, Shared
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.routes import ROUTES
+from oms.gateways.api.handlers.routes import ROUTES
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.dialects.endpoint import ANYBODY
 from oms.gateways.dialects.table import Dialect, DialectRequest, Operation
 from oms.gateways.testvenue.api_faults import (

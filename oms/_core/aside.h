@@ -5,7 +5,7 @@
  * snapshot writer (the C library's fork() keeps malloc usable). It has no open file but that one
  * and no signal handlers, and runs at a lower priority. On Linux it dies with the thread that made
  * it. On other systems it outlives that thread until it has written the file. It inherits that
- * thread's CPUs, so a pinned caller must move it (oms/node/state_copy.py).
+ * thread's CPUs, so a pinned caller must move it (oms/venue/node/recovery/state_copy.py).
  */
 #ifndef QUORATE_ASIDE_H
 #define QUORATE_ASIDE_H

@@ -147,7 +147,7 @@ class Prepared:
 
 
 class ApiSecrets(NamedTuple):
-    """The venue's newest secret for API keys, as `oms.transport.keys` provides it."""
+    """The venue's newest secret for API keys, as `oms.wire.transport.keys` provides it."""
 
     number: bytes
     derive: Callable[[int, str], str]  # From a user ID and a key ID, it returns the key's secret.

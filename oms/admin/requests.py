@@ -2,7 +2,7 @@
 
 Called by the local venue, `oms admin`, `oms status` and the demo's audit; one instance belongs to
 one thread. A timeout limits the wait for the connection and then the wait for the response. The
-network's own time is added to it (oms/transport/deadline.py). A response is matched to its request
+network's own time is added to it (oms/wire/transport/deadline.py). A response is matched to its request
 by number, and a late response to an earlier request is dropped.
 """
 
@@ -17,10 +17,10 @@ import zmq
 
 from oms.config import NodeAddress
 from oms.messages import link
-from oms.transport import dialing, keys, sockets
-from oms.transport.deadline import Deadline
-from oms.transport.requests import Reply, Requests, parse, send
-from oms.transport.watchdog import Watchdog
+from oms.wire.transport import dialing, keys, sockets
+from oms.wire.transport.deadline import Deadline
+from oms.wire.transport.requests import Reply, Requests, parse, send
+from oms.wire.transport.watchdog import Watchdog
 
 CONNECT_POLL_S: Final = 0.005
 _LOOK_MS: Final = 10  # The time between two checks of a deadline that the network may extend.

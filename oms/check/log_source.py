@@ -11,9 +11,9 @@ from typing import Final
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.config import NodeSettings, SettingsError, load
 from oms.errors import InvalidArgument
-from oms.history.log_header import read_header
 from oms.messages.records import BATCH_HEADER, BATCH_MARKER, BATCH_VERSION
-from oms.replication.journal_reader import JournalReader
+from oms.venue.history.log_header import read_header
+from oms.venue.replication.journal_reader import JournalReader
 
 NODE_FILE: Final = "node.toml"
 LOG_FILE: Final = "log.raw"  # the usual name of an exported log

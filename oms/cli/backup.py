@@ -9,24 +9,24 @@ from typing import Annotated, Final
 import typer
 
 from oms.admin.trading_day import zone
-from oms.backup.checking import verify
-from oms.backup.copying import Agreed, copy_venue
-from oms.backup.destination import SET_ASIDE, held_for_reading
-from oms.backup.followed import End, read_end
-from oms.backup.generation import archived_days
-from oms.backup.kept import FILE, SETTINGS, VENUE, Backup, read_backup
-from oms.backup.missing import missing_in
-from oms.backup.other_hosts import lacking_files
-from oms.backup.selection import ROBOTS_FILE, ROBOTS_OMITTED
-from oms.backup.source import current_status, most_advanced, rank_of
 from oms.cli.progress import progress
 from oms.datadir.saved_passwords import LOGINS_FILE
 from oms.errors import InvalidArgument, StorageError
-from oms.history.safe_text import local_text
+from oms.local.backup.checking import verify
+from oms.local.backup.copying import Agreed, copy_venue
+from oms.local.backup.destination import SET_ASIDE, held_for_reading
+from oms.local.backup.followed import End, read_end
+from oms.local.backup.generation import archived_days
+from oms.local.backup.kept import FILE, SETTINGS, VENUE, Backup, read_backup
+from oms.local.backup.missing import missing_in
+from oms.local.backup.other_hosts import lacking_files
+from oms.local.backup.selection import ROBOTS_FILE, ROBOTS_OMITTED
+from oms.local.backup.source import current_status, most_advanced, rank_of
 from oms.local.node_folders import chosen_nodes, present_nodes
 from oms.local.venue import LocalVenue
 from oms.messages.link import log_time_ns
-from oms.node.snapshot_shelf import NodeFolder, stopped
+from oms.venue.history.safe_text import local_text
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder, stopped
 
 NICE: Final = 19  # Of the copying thread, so that orders have priority.
 OFFLINE_WARNING: Final = (

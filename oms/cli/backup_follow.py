@@ -8,22 +8,22 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
-from oms.backup import backup_key
-from oms.backup.checking import verify
-from oms.backup.destination import held_for_following, mark_as_followed
-from oms.backup.followed import Appender
-from oms.backup.following import PAUSE_S, Follower
-from oms.backup.kept import READ_FOLLOW, read_backup
-from oms.backup.missing import missing_in
-from oms.backup.watching import Watch
 from oms.cli.metrics_address import check_metrics_address
 from oms.cli.progress import progress
 from oms.config import METRICS_ANYWHERE
 from oms.errors import StorageError
+from oms.local.backup import backup_key
+from oms.local.backup.checking import verify
+from oms.local.backup.destination import held_for_following, mark_as_followed
+from oms.local.backup.followed import Appender
+from oms.local.backup.following import PAUSE_S, Follower
+from oms.local.backup.kept import READ_FOLLOW, read_backup
+from oms.local.backup.missing import missing_in
+from oms.local.backup.watching import Watch
 from oms.messages.link import Replaced
-from oms.metrics.counted_log import CountedLog
-from oms.metrics.server import MetricsServer
 from oms.runtime import hangup
+from oms.venue.metrics.counted_log import CountedLog
+from oms.venue.metrics.server import MetricsServer
 
 _STOP_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM)
 

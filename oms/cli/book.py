@@ -21,9 +21,9 @@ from oms.client.market_data import Book, MarketData
 from oms.client.price_tables import Records
 from oms.config import SettingsError
 from oms.errors import VenueUnavailable
-from oms.history.safe_text import local_text
 from oms.local.venue import LocalVenue
 from oms.messages.decimals import SCALE, fixed_text, price_text, quantity_text
+from oms.venue.history.safe_text import local_text
 
 TRADES_SHOWN: Final = 8
 PICTURE_S: Final = 0.1  # between two updates in a terminal

@@ -1,4 +1,4 @@
-"""`oms chaos`: does real faults to a venue of its own (`oms.chaos.run`), and prints the result."""
+"""`oms chaos`: does real faults to a venue of its own (`oms.check.chaos.run`), and prints the result."""
 
 import asyncio
 import json
@@ -14,13 +14,13 @@ import msgspec
 import typer
 import uvloop
 
-from oms.chaos.arena import READ, Arena, arena
-from oms.chaos.clients import chaos_config
-from oms.chaos.forgetful_disk import DiskError
-from oms.chaos.kinds import KINDS, NODE_COUNTS, help_lines, kinds_for
-from oms.chaos.record import RECORD_FILE
-from oms.chaos.report_page import page
-from oms.chaos.run import SPOKEN, Outcome, Plan, Run
+from oms.check.chaos.arena import READ, Arena, arena
+from oms.check.chaos.clients import chaos_config
+from oms.check.chaos.forgetful_disk import DiskError
+from oms.check.chaos.kinds import KINDS, NODE_COUNTS, help_lines, kinds_for
+from oms.check.chaos.record import RECORD_FILE
+from oms.check.chaos.report_page import page
+from oms.check.chaos.run import SPOKEN, Outcome, Plan, Run
 from oms.check.history import HistoryError
 from oms.check.verdict import Kind
 from oms.cli.demo import EXIT_INTERRUPTED, Interrupts
@@ -33,8 +33,8 @@ from oms.config import SettingsError
 from oms.datadir.guardian import guarded_folder
 from oms.errors import InvalidArgument, VenueUnavailable
 from oms.local.venue import StartCanceled
-from oms.replication.errors import JournalDamagedError
 from oms.testvenue.robots.tally import spread
+from oms.venue.replication.errors import JournalDamagedError
 
 EXIT_BROKEN: Final = 1
 EXIT_PROVES_NOTHING: Final = 3

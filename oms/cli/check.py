@@ -17,9 +17,9 @@ from oms.check.witness import IsSkipped
 from oms.cli.options import Json
 from oms.cli.texts import say
 from oms.errors import InvalidArgument
-from oms.node import skip_orders
-from oms.node.skip_orders import WrongSkipOrder
-from oms.replication.errors import JournalDamagedError
+from oms.venue.node.recovery import skip_orders
+from oms.venue.node.recovery.skip_orders import WrongSkipOrder
+from oms.venue.replication.errors import JournalDamagedError
 
 _READ = "docs/proof.md, Checking client histories"
 _MEANINGS = {

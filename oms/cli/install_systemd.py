@@ -21,7 +21,6 @@ from oms.datadir import listening
 from oms.datadir.processes import HISTORY, TIMETABLE
 from oms.errors import InvalidConfiguration, StorageError
 from oms.local.venue import LocalVenue
-from oms.metrics.companion import TARGETS_FILE, address_file
 from oms.service.installed import is_service
 from oms.service.units import (
     EXPORT,
@@ -36,6 +35,7 @@ from oms.service.units import (
     unit_of,
     unusable_part,
 )
+from oms.venue.metrics.companion import TARGETS_FILE, address_file
 
 _TEMPORARY: Final = ("/tmp", "/var/tmp")  # noqa: S108  # each service has its own
 _HIDDEN: Final = ("/home", "/root", "/run/user", *_TEMPORARY)  # from services
@@ -232,7 +232,7 @@ def _export_options(dsn: str | None, *, metrics: str | None) -> list[str]:
     from oms.cli.report.postgres import require_driver
 
     require_driver()
-    from oms.history.postgres.connection import SECRETS, parse_dsn
+    from oms.venue.history.postgres.connection import SECRETS, parse_dsn
 
     if parse_dsn(dsn).keys() & SECRETS:
         raise InvalidConfiguration(

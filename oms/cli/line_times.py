@@ -12,7 +12,7 @@ from typing import Final
 from oms.admin.trading_day import zone
 from oms.cli.texts import say
 from oms.datadir.folder import open_unchecked
-from oms.history.safe_text import time_of_day
+from oms.venue.history.safe_text import time_of_day
 
 _SECOND_END: Final = len("2026-12-22T10:15:03")
 _MS_END: Final = len("2026-12-22T10:15:03.250")

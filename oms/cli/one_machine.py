@@ -7,7 +7,7 @@ from oms.config import SettingsError
 from oms.datadir.folder import is_of_several, is_operators
 from oms.errors import InvalidArgument
 from oms.local.venue import LocalVenue
-from oms.transport.published_keys import READ
+from oms.wire.transport.published_keys import READ
 
 _DO: Final = (
     "run `systemctl start quorate.target` or `systemctl stop quorate.target system-quorate.slice`"

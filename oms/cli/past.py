@@ -12,14 +12,14 @@ from oms.cli.report.tables import log_of
 from oms.cli.texts import say
 from oms.datadir.folder import open_folder
 from oms.errors import InvalidArgument
-from oms.history.contract_values import Contracts, cannot_value, check_account
-from oms.history.log_header import Description, ScaledUnits
-from oms.history.safe_text import plain
 from oms.lab.past_market import PastMarket
 from oms.lab.why.explain import explain
 from oms.lab.why.log import SavedLog
 from oms.lab.why.timeline import PHASES
 from oms.messages.enums import Phase
+from oms.venue.history.contract_values import Contracts, cannot_value, check_account
+from oms.venue.history.log_header import Description, ScaledUnits
+from oms.venue.history.safe_text import plain
 
 SYMBOLS_MAX: Final = 10  # that are named for each phase
 

@@ -6,9 +6,9 @@ Called by `past.py`. Holds and limits are left out, because they count the engin
 from decimal import Decimal, localcontext
 
 from oms.cli.tables import print_tables, table
-from oms.history.amount_texts import AmountTexts
-from oms.history.contract_values import ACCOUNT, CONTEXT, Contracts, Fill
 from oms.lab.past_market import PastMarket
+from oms.venue.history.amount_texts import AmountTexts
+from oms.venue.history.contract_values import ACCOUNT, CONTEXT, Contracts, Fill
 
 
 def print_account(market: PastMarket, contracts: Contracts) -> None:

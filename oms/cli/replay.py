@@ -29,14 +29,15 @@ from oms.datadir.gateway_kinds import new_venues_others
 from oms.errors import CommandRejected, InvalidArgument, VenueUnavailable
 from oms.local.venue import LocalVenue
 from oms.messages.reasons import OUCH_REJECT_CODE, RejectReason
-from oms.replay import flow, preview, recording, report, runner, synthetic
+from oms.replay import recording, synthetic
 from oms.replay.own_venue import venue_config, with_guest, with_means_for
 from oms.replay.progress import Progress
 from oms.replay.recording import Recording
-from oms.replay.report import ReplayResult
 from oms.replay.rescaling import BELOW_A_LOT, FAR_ORDERS, with_increments
-from oms.replay.runner import Login
 from oms.replay.scaling import INFERRED, Increments, stated_increments
+from oms.replay.sending import flow, preview, report, runner
+from oms.replay.sending.report import ReplayResult
+from oms.replay.sending.runner import Login
 from oms.runtime.addresses import is_loopback, split_address
 from oms.wire.errors import ProtocolError
 

@@ -15,9 +15,9 @@ from oms.datadir import listening
 from oms.datadir.gateway_kinds import new_venues_others
 from oms.lab.new_past import make_past
 from oms.local.venue import LocalVenue
-from oms.replay.flow import Flow
 from oms.replay.recording import Recording
-from oms.replay.report import NodeState, ReplayResult
+from oms.replay.sending.flow import Flow
+from oms.replay.sending.report import NodeState, ReplayResult
 
 EQUAL_S: Final = 60.0
 

@@ -8,17 +8,6 @@ from pathlib import Path
 import typer
 
 from oms.admin.trading_day import zone
-from oms.backup import selection
-from oms.backup.changes import changes_on_hosts, changes_on_one_host
-from oms.backup.checking import Verified, verify
-from oms.backup.destination import held_for_reading
-from oms.backup.kept import READ_RESTORE, SETTINGS
-from oms.backup.node_restore import Restored, RestoreOptions
-from oms.backup.node_settings import settings_for
-from oms.backup.opening import open_backup, venue_files
-from oms.backup.other_hosts import schedule_doubt
-from oms.backup.rebuilding import EventsMissing
-from oms.backup.to_hosts import restore_to_hosts
 from oms.cli.admin.reopen import print_by_phase
 from oms.cli.backup import print_warnings
 from oms.cli.progress import progress
@@ -27,13 +16,24 @@ from oms.datadir.cluster_file import ClusterFile
 from oms.datadir.folder import UNFINISHED_FILE, refuse_content
 from oms.datadir.saved_passwords import NEW_PASSWORDS_FILE
 from oms.errors import StorageError
-from oms.history.safe_text import local_text
 from oms.lab.past import moment_of
 from oms.local import api_secrets, pinning
+from oms.local.backup import selection
+from oms.local.backup.changes import changes_on_hosts, changes_on_one_host
+from oms.local.backup.checking import Verified, verify
+from oms.local.backup.destination import held_for_reading
+from oms.local.backup.kept import READ_RESTORE, SETTINGS
+from oms.local.backup.node_restore import Restored, RestoreOptions
+from oms.local.backup.node_settings import settings_for
+from oms.local.backup.opening import open_backup, venue_files
+from oms.local.backup.other_hosts import schedule_doubt
+from oms.local.backup.rebuilding import EventsMissing
+from oms.local.backup.to_hosts import restore_to_hosts
 from oms.local.site import OPERATOR, Placed, checked_places
 from oms.messages.enums import Phase
 from oms.messages.rule_versions import RULES_SERVED
-from oms.replication.journal_reader import OnProgress
+from oms.venue.history.safe_text import local_text
+from oms.venue.replication.journal_reader import OnProgress
 
 
 def restore_here(

@@ -16,15 +16,15 @@ from oms.cli.tables import print_tables, table
 from oms.cli.up_service import services_files
 from oms.config import SettingsError
 from oms.errors import CommandRejected, OutcomeUnknown
-from oms.history.safe_text import local_text
 from oms.local.node_folders import chosen_nodes
 from oms.local.venue import LocalVenue
 from oms.messages import link
-from oms.node import skip_orders, snapshot_shelf
-from oms.node.engine import make_engine
-from oms.node.log_replay import LogReplay
-from oms.node.snapshot_shelf import NodeFolder, SnapshotView
-from oms.replication.snapshot_file import Snapshot
+from oms.venue.history.safe_text import local_text
+from oms.venue.node.engine import make_engine
+from oms.venue.node.recovery import skip_orders, snapshot_shelf
+from oms.venue.node.recovery.log_replay import LogReplay
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder, SnapshotView
+from oms.venue.replication.snapshot_file import Snapshot
 
 STATUS_S: Final = 1.0
 NAMED_S: Final = 5.0  # how long to wait for a node that was named

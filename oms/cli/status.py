@@ -18,7 +18,7 @@ from oms.datadir.folder import GatewayAddress
 from oms.datadir.gateway_kinds import KINDS
 from oms.datadir.processes import COMPANIONS, COUNTERPARTY, HISTORY, ROBOTS, TIMETABLE, Release
 from oms.local import placement, releases
-from oms.local.health import is_any_node_accepting, leader_of
+from oms.local.health.verdict import is_any_node_accepting, leader_of
 from oms.local.venue import LocalVenue
 from oms.messages.link import Status, by_name
 

@@ -40,15 +40,15 @@ from oms.datadir.folder import GatewayAddress, Options, is_formatted, settings_i
 from oms.datadir.gateway_kinds import KINDS, new_venues_others
 from oms.datadir.processes import HISTORY, ROBOTS
 from oms.datadir.saved_passwords import LOGINS_FILE
-from oms.history.sqlite_library import unmet_requirement
 from oms.local import administering, pinning, releases
-from oms.local.health_clocks import duration
-from oms.local.health_redundancy import loss_findings
-from oms.local.health_releases import require_no_old_process
+from oms.local.health.clocks import duration
+from oms.local.health.redundancy import loss_findings
+from oms.local.health.releases import require_no_old_process
 from oms.local.venue import LocalVenue
 from oms.manual import with_full_paths
 from oms.messages.rule_versions import RULES_SERVED
-from oms.timetable import paper_days
+from oms.venue.history.sqlite_library import unmet_requirement
+from oms.venue.timetable import paper_days
 
 if TYPE_CHECKING:
     from oms.testvenue.price_paths.steps import Step

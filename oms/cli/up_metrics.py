@@ -30,9 +30,9 @@ from oms.datadir.ports import free_ports
 from oms.datadir.processes import COMPANIONS, HISTORY, TIMETABLE
 from oms.datadir.venue_ports import cluster_ports, port_of, venue_ports
 from oms.local.venue import LocalVenue
-from oms.metrics.companion import TARGETS_FILE, address_file, place_of
 from oms.runtime.addresses import split_address
 from oms.runtime.atomic_files import write_whole
+from oms.venue.metrics.companion import TARGETS_FILE, address_file, place_of
 
 NOWHERE: Final[Mapping[str, str]] = MappingProxyType({})
 _CHANCE: Final = ":0"

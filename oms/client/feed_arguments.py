@@ -11,8 +11,8 @@ from typing import Final
 
 from oms.client.addresses import Address, read_addresses
 from oms.config import NodeAddress
-from oms.transport.topics import ITCH, parse_book
-from oms.transport.topics import parse as parse_topic
+from oms.wire.transport.topics import ITCH, parse_book
+from oms.wire.transport.topics import parse as parse_topic
 
 SEQ_MAX: Final = (1 << 63) - 1
 

@@ -20,10 +20,10 @@ import zmq
 from oms.client.node_choice import PREFERRED, USABLE, NodeChoice
 from oms.config import NodeAddress
 from oms.messages.link import ANSWER, GetStatus, Status
-from oms.transport import dialing, requests, sockets
-from oms.transport.key_probe import KeyProbe
-from oms.transport.sockets import Context, KeyPair, Socket
-from oms.transport.watchdog import Watchdog
+from oms.wire.transport import dialing, requests, sockets
+from oms.wire.transport.key_probe import KeyProbe
+from oms.wire.transport.sockets import Context, KeyPair, Socket
+from oms.wire.transport.watchdog import Watchdog
 
 LOOK_S: Final = 0.2  # The interval at which the connections are checked.
 LET_IN_S: Final = 3.0  # A socket that has no connection by then is replaced.

@@ -24,8 +24,8 @@ from oms.messages.link import (
     Refusal,
     ReplayTopic,
 )
-from oms.transport import dialing, requests
-from oms.transport.sockets import Socket
+from oms.wire.transport import dialing, requests
+from oms.wire.transport.sockets import Socket
 
 ANSWER_S: Final = 2.0  # A request without a response is then sent to the next server.
 FOLLOWED_ANSWER_S: Final = 7.0  # The same with long polls, where a server waits 5 s for news.

@@ -12,11 +12,11 @@ from typing import Final
 import zmq
 
 from oms.config import NodeAddress
-from oms.transport import dialing, sockets
-from oms.transport.sockets import Context, KeyPair, Socket
-from oms.transport.watchdog import Watchdog
 from oms.wire import frames
 from oms.wire.frames import FrameKind
+from oms.wire.transport import dialing, sockets
+from oms.wire.transport.sockets import Context, KeyPair, Socket
+from oms.wire.transport.watchdog import Watchdog
 
 DRAIN_MAX: Final = 1_024  # The frames that are read from one socket before the others are polled.
 LIVE_S: Final = 2.5  # The leader is considered lost if its last frame is older.

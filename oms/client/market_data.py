@@ -20,9 +20,9 @@ from oms.client.feed import FeedMessage, FeedReader, ItchPackets
 from oms.client.price_tables import Records, record_type, table_of
 from oms.client.prices import PriceUnits
 from oms.messages.printing import object_text, row_text
-from oms.transport.topics import ITCH
 from oms.wire.errors import ProtocolError
 from oms.wire.itch_book import ItchBook, ItchBooks
+from oms.wire.transport.topics import ITCH
 
 LEVEL: Final = record_type(("price", "<i8"), ("qty", "<i8"), ("orders", "<i8"))
 ORDER: Final = record_type(("number", "<i8"), ("price", "<i8"), ("qty", "<i8"), ("side", "S8"))

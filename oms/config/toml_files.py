@@ -14,7 +14,7 @@ from typing import Final
 import msgspec
 import msgspec.inspect
 
-from oms.datafiles.limits import parse_nested, read_document
+from oms.runtime.datafiles.limits import parse_nested, read_document
 
 MISPLACED_KEY = "this key belongs at the top level"
 

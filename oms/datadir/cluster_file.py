@@ -14,7 +14,7 @@ from msgspec import Meta
 from oms.admin.trading_day import zone
 from oms.config import NodeAddress
 from oms.errors import InvalidArgument, InvalidConfiguration
-from oms.transport.published_keys import CLUSTER_FILE, READ, PublicKey, load_cluster
+from oms.wire.transport.published_keys import CLUSTER_FILE, READ, PublicKey, load_cluster
 
 FORMAT_VERSION: Final = 1
 PORTS_OF_NODE: Final = 5

@@ -11,7 +11,7 @@ from pathlib import Path
 from oms.datadir.cluster_file import ClusterFile
 from oms.datadir.folder import to_toml
 from oms.runtime.atomic_files import write_whole
-from oms.transport.published_keys import CLUSTER_FILE, read_revision
+from oms.wire.transport.published_keys import CLUSTER_FILE, read_revision
 
 
 def publish_cluster(cluster: ClusterFile, *folders: Path) -> None:

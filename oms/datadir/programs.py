@@ -7,7 +7,7 @@ this file's text, so the table contains only literals. No program may be part of
 from typing import Final
 
 PROGRAMS: Final = {
-    "node": "oms.node.main",
+    "node": "oms.venue.node.main",
     # The gateways, by their protocols in `gateway_kinds.py`.
     "binary": "oms.gateways.binary.main",
     "fix": "oms.gateways.fix.main",
@@ -16,14 +16,14 @@ PROGRAMS: Final = {
     "itch": "oms.gateways.itch.main",
     "fix-md": "oms.gateways.fix_md.main",
     # The companions and the control process, by their names in `processes.py`.
-    "timetable": "oms.timetable.main",
+    "timetable": "oms.venue.timetable.main",
     "history": "oms.local.companions.report_keeper",
     "robots": "oms.local.companions.robots",
     "counterparty": "oms.local.companions.counterparty",
     "control": "oms.local.companions.control",
     # The children of a gateway and of a node.
     "gateway-history": "oms.local.companions.gateway_history",
-    "archive-fetch": "oms.backup.fetching",
+    "archive-fetch": "oms.local.backup.fetching",
     # The programs that start or remove other processes.
     "service": "oms.service.main",  # Installed systemd units contain this name.
     "launcher": "oms.datadir.launcher",

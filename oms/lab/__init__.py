@@ -12,12 +12,12 @@ lazy from oms.lab.backtest.day_venue import DayInstrument
 lazy from oms.lab.backtest.recorded import RecordedDay
 lazy from oms.lab.backtest.run import Run
 lazy from oms.lab.backtest.run_of import BacktestWarning
-lazy from oms.lab.backtest.study.sweep import sweep
 lazy from oms.lab.backtest.terms import Terms
 lazy from oms.lab.feed import Feed
 lazy from oms.lab.market import Market
 lazy from oms.lab.performance import Summary
 lazy from oms.lab.search.play import Today
+lazy from oms.lab.sweeps.study.sweep import sweep
 lazy from oms.lab.tables import Table
 lazy from oms.lab.trader import Trader
 lazy from oms.lab.why.explain import Why

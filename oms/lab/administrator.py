@@ -13,10 +13,10 @@ from oms.lab.venue import NODE_ID, Venue
 from oms.messages import link
 from oms.messages.commands import Login
 from oms.messages.passwords import KEY_BYTES, SALT_BYTES
-from oms.node.queries import CannotAnswer
-from oms.node.rehearsals import Rehearsals
-from oms.node.requests import find_outcome
-from oms.transport.keys import Role
+from oms.venue.node.serving.queries import CannotAnswer
+from oms.venue.node.serving.rehearsals import Rehearsals
+from oms.venue.node.serving.requests import find_outcome
+from oms.wire.transport.keys import Role
 
 # Every command requires --data. This value keeps it from using the venue in OMS_DATA.
 NO_FOLDER: Final = "/an in-process market has no data directory"

@@ -14,11 +14,11 @@ from msgspec.structs import replace
 
 from oms.admin.samples import GUEST_FIRM
 from oms.bounds import EVENT_BYTES
-from oms.link.directory import DirectoryIndex
 from oms.messages.commands import Command, NewLink, NewOrder, ReplaceOrder
 from oms.messages.enums import EventKind, Side
 from oms.messages.event_records import PLACES, pick
 from oms.messages.views import AccountView, OrderView
+from oms.venue.link.directory import DirectoryIndex
 
 EXCHANGE: Final = "EXCH"  # The backtest's user that halts and resumes trading.
 _EXCHANGES: Final = frozenset((EXCHANGE, "EXAAPL"))  # Logs of releases up to 0.39.0 have either.

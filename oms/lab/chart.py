@@ -5,8 +5,6 @@ from itertools import accumulate
 from typing import Final
 
 from oms.errors import InvalidArgument
-from oms.history.amount_texts import AmountTexts
-from oms.history.log_header import Description
 from oms.lab.day_clock import DayClock
 from oms.lab.drawing import (
     LEFT,
@@ -22,6 +20,8 @@ from oms.lab.drawing import (
 )
 from oms.lab.venue import Venue
 from oms.messages.enums import EventKind, Side
+from oms.venue.history.amount_texts import AmountTexts
+from oms.venue.history.log_header import Description
 
 _PRICE: Final = (260, 4)  # height and top
 _POSITION: Final = (90, 290)

@@ -11,7 +11,6 @@ from msgspec.structs import replace
 
 from oms._core.engine import Engine
 from oms.bounds import EVENT_BYTES
-from oms.link.directory import DirectoryIndex
 from oms.messages.admin_commands import SetKill, SetPhase
 from oms.messages.commands import Command
 from oms.messages.directory_changes import changed_rows, changes_in
@@ -19,6 +18,7 @@ from oms.messages.directory_parts import Also
 from oms.messages.enums import EventKind, KillScope
 from oms.messages.event_records import place_of
 from oms.messages.rule_versions import RULES_ACTS
+from oms.venue.link.directory import DirectoryIndex
 
 EVENTS_PER_INSTRUMENT: Final = 16  # Reading an instrument costs more than scanning so many events.
 _ID_BYTES: Final = 4

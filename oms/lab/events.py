@@ -7,7 +7,7 @@ import numpy.typing as npt
 
 from oms.bounds import EVENT_BYTES
 from oms.messages.event_dtype import EVENT_DTYPE
-from oms.node.event_log import EventLog
+from oms.venue.node.events.event_log import EventLog
 
 
 class Events(EventLog):

@@ -13,8 +13,8 @@ from oms.gateways.itch.days import TIME_AT, Days
 from oms.gateways.itch.topics import answer
 from oms.lab.venue import PLAYED_EACH, Venue
 from oms.messages.link import Frames, FramesAfterGap
-from oms.node.queries import FRAMES_MAX, CannotAnswer
-from oms.transport.topics import ITCH
+from oms.venue.node.serving.queries import FRAMES_MAX, CannotAnswer
+from oms.wire.transport.topics import ITCH
 
 PATIENCE_NS: Final = 3_600_000_000_000  # moved at once without a timeout
 _NS: Final = 1_000_000_000

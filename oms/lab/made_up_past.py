@@ -31,15 +31,15 @@ from oms.messages.commands import Login, Logout, NewOrder
 from oms.messages.enums import OUCH_POLICY, EventKind, OrdType, Phase, Side, TimeInForce
 from oms.messages.reasons import RejectReason
 from oms.messages.views import InstrumentView
-from oms.node.genesis import split_entries
 from oms.testvenue.price_paths import state_file as path_state
 from oms.testvenue.price_paths.messages import SavedState
 from oms.testvenue.price_paths.steps import Step
 from oms.testvenue.robots.market import Market
 from oms.testvenue.robots.path_orders import TRADE_QTY
 from oms.testvenue.robots.traders import TAKER_LOTS
-from oms.timetable.kept_phases import own_phase
-from oms.timetable.missing_commands import scheduled
+from oms.venue.node.genesis import split_entries
+from oms.venue.timetable.kept_phases import own_phase
+from oms.venue.timetable.missing_commands import scheduled
 
 PAST: Final = "PAST"  # login, account and participant
 STEP_S: Final = 20  # between two trades of an instrument: a minute's candle has three prices

@@ -21,7 +21,6 @@ from oms.client.instrument_units import InstrumentUnits, units_of_scale
 from oms.client.market_data import MarketData
 from oms.config import VenueConfig, venue_config
 from oms.errors import InvalidArgument
-from oms.history.log_header import Description, header_for
 from oms.lab import saving
 from oms.lab.administrator import MarketHost
 from oms.lab.book_levels import use_price_units
@@ -38,6 +37,7 @@ from oms.messages.views import AccountView, BookView, print_with_scale
 from oms.runtime.memory_limit import ReportingMemory
 from oms.testvenue.faults.queue import FaultQueue
 from oms.testvenue.price_paths.interface import PricePaths
+from oms.venue.history.log_header import Description, header_for
 
 SEED: Final = 1  # of the sample venue's prices
 ADDRESS: Final = ("lab", 1)

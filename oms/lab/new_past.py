@@ -20,11 +20,11 @@ from oms.local.new_venue import format_folder
 from oms.messages.commands import Login, Logout
 from oms.messages.enums import EventKind
 from oms.messages.reasons import OUCH_REJECT_CODE, RejectReason, earlier
-from oms.node.genesis import split_entries
-from oms.replay.flow import Flow
 from oms.replay.recording import Recording
-from oms.replay.report import AckLatency, ReplayReport, ReplayResult
-from oms.replay.tally import EXECUTION, Executions, count_exact, count_trades
+from oms.replay.sending.flow import Flow
+from oms.replay.sending.report import AckLatency, ReplayReport, ReplayResult
+from oms.replay.sending.tally import EXECUTION, Executions, count_exact, count_trades
+from oms.venue.node.genesis import split_entries
 
 
 def make_past(

@@ -20,26 +20,26 @@ import msgspec
 from oms._core.engine import Engine, Tape
 from oms.admin.suggestions import there_are
 from oms.admin.trading_day import zone
-from oms.backup import followed
-from oms.backup.kept import FILE, damaged, read_backup
 from oms.bounds import EVENT_BYTES
 from oms.config import SettingsError, VenueConfig
 from oms.datadir.folder import load_node, open_folder
 from oms.errors import InvalidArgument, StorageError
-from oms.history.log_files import LogFile, numbered
-from oms.history.log_header import MAGIC, Description, has_header, unreadable
-from oms.history.safe_text import date_text
 from oms.lab.broker import broker_for
 from oms.lab.day_clock import DayClock
 from oms.lab.events import Events
 from oms.lab.moments import Moment
 from oms.lab.venue import Venue
+from oms.local.backup import followed
+from oms.local.backup.kept import FILE, damaged, read_backup
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_event
 from oms.messages.records import BATCH_MARKER, BATCH_VERSION
-from oms.node.event_file import ARCHIVE
-from oms.replication.journal_reader import JournalReader
 from oms.runtime.output_files import replaced_file
+from oms.venue.history.log_files import LogFile, numbered
+from oms.venue.history.log_header import MAGIC, Description, has_header, unreadable
+from oms.venue.history.safe_text import date_text
+from oms.venue.node.events.event_file import ARCHIVE
+from oms.venue.replication.journal_reader import JournalReader
 
 MOMENTS_MAX: Final = 16
 MOMENTS_BYTES_MAX: Final = 1 << 28  # of all snapshots of a log

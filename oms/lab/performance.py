@@ -14,7 +14,6 @@ from typing import Final, NamedTuple
 import numpy as np
 import numpy.typing as npt
 
-from oms.history.contract_values import BPS
 from oms.lab.backtest.midpoints import Midpoints, midpoints_of
 from oms.lab.backtest.valuation import Contract, fees_of, in_currency
 from oms.lab.tables import Column, Table, Times
@@ -22,6 +21,7 @@ from oms.lab.tape import Rows
 from oms.messages.enums import TimeInForce
 from oms.messages.reasons import RejectReason
 from oms.replay.units import Units
+from oms.venue.history.contract_values import BPS
 
 Floats = npt.NDArray[np.float64]
 Mask = npt.NDArray[np.bool_]

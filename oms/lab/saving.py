@@ -15,15 +15,15 @@ from typing import Final
 
 from msgspec.structs import astuple
 
-from oms.backup import kept
 from oms.config import SettingsError
 from oms.datadir.folder import JOURNAL, VENUE_FILE
 from oms.errors import InvalidArgument
-from oms.history.log_files import LogFile
-from oms.history.log_header import MAGIC, Description, SavedTerms, ScaledUnits
 from oms.lab.user_path import user_path
+from oms.local.backup import kept
 from oms.runtime.output_files import Recognizer, replaced_file
-from oms.transport.published_keys import CLUSTER_FILE
+from oms.venue.history.log_files import LogFile
+from oms.venue.history.log_header import MAGIC, Description, SavedTerms, ScaledUnits
+from oms.wire.transport.published_keys import CLUSTER_FILE
 lazy from oms.lab.backtest.terms import Terms
 lazy from oms.replay.units import Units
 

@@ -14,9 +14,9 @@ from oms.messages.enums import OUCH_POLICY, CommandKind, EventKind, OrdType, Sid
 from oms.messages.event_dtype import numpy_layout
 from oms.messages.event_records import PLACES
 from oms.messages.records import BATCH_MARKER, BATCH_VERSION, LAYOUTS
-from oms.replay.flow import follow_orders
 from oms.replay.lobster import Kind, Messages
-from oms.replay.packets import Integers
+from oms.replay.sending.flow import follow_orders
+from oms.replay.sending.packets import Integers
 
 Rows = npt.NDArray[np.void]
 

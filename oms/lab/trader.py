@@ -10,11 +10,11 @@ from msgspec.structs import replace
 
 from oms.bounds import ORDER_QTY_MAX, PRICE_MAX
 from oms.lab.venue import Member, Venue
-from oms.link.window import LoggedIn
 from oms.messages.commands import CancelOrder, Command, NewLink, NewOrder
 from oms.messages.enums import OUCH_POLICY, OrdType, Side, TimeInForce
 from oms.messages.links import link_policy
 from oms.messages.records import RULES_OF_LINKS
+from oms.venue.link.window import LoggedIn
 
 NAME_BYTES_MAX: Final = 14
 NUMBER_MAX: Final = 0xFFFF_FFFF

@@ -16,13 +16,10 @@ from oms.admin.new_names import check_configured_names
 from oms.bounds import BATCH_COMMANDS_MAX, BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.config import VenueConfig
 from oms.errors import CommandRejected
-from oms.history.log_files import numbered
 from oms.lab.broker import Broker
 from oms.lab.directory_patch import EVENTS_PER_INSTRUMENT, patched_after
 from oms.lab.events import Events
 from oms.lab.moments import KeptMoments
-from oms.link.directory import DirectoryIndex
-from oms.link.window import Farewell, LoggedIn
 from oms.messages import link
 from oms.messages.admin_commands import AdminCommand
 from oms.messages.commands import Command, Login, Logout, NewOrder
@@ -31,10 +28,13 @@ from oms.messages.event_records import pick
 from oms.messages.packing import pack_batch
 from oms.messages.passwords import KEY_BYTES, SALT_BYTES
 from oms.messages.records import BATCH_HEADER
-from oms.node.event_index import EventIndex
-from oms.node.queries import Queries
-from oms.node.symbols import Symbols
 from oms.runtime.memory_limit import ReportingMemory, report_lack_of_memory
+from oms.venue.history.log_files import numbered
+from oms.venue.link.directory import DirectoryIndex
+from oms.venue.link.window import Farewell, LoggedIn
+from oms.venue.node.events.event_index import EventIndex
+from oms.venue.node.serving.queries import Queries
+from oms.venue.node.symbols import Symbols
 from oms.wire.event_runs import event_runs
 
 PLAYED_OWN: Final = 1  # events that stop the compiled loop (oms/_core/engine.pyi)
@@ -123,7 +123,7 @@ class Venue(Clock):
 
     def __init__(self, now_ns: int, events: Events | None = None) -> None:
         self.engine = Engine(is_embedded=True)
-        self.log = bytearray()  # in the format of a log file (oms/history/log_files.py)
+        self.log = bytearray()  # in the format of a log file (oms/venue/history/log_files.py)
         self.before: bytes | memoryview = b""  # what the log had before, of a venue as it was
         self.tape: Tape | None = None  # a recording that is played here
         self.strategy_host: Member | None = None  # the login of the tape's seat (seat.py)

@@ -23,19 +23,19 @@ from oms.gateways.tcp.actions import (
     StartLogin,
 )
 from oms.lab.venue import Member, Venue
-from oms.link.directory import DirectoryIndex
-from oms.link.window import LoggedIn
 from oms.messages.commands import OrderCommand
 from oms.messages.directory_parts import RowSelection
 from oms.messages.link import GetAccount, GetOpenOrders, Orders, Records, ReplaySession
 from oms.messages.signed import Signed
 from oms.messages.views import AccountView
-from oms.node.queries import CannotAnswer
 from oms.testvenue.faults.queue import FaultConnection, FaultQueue
 from oms.testvenue.faults.responses import Passed
-from oms.transport.keys import Role
+from oms.venue.link.directory import DirectoryIndex
+from oms.venue.link.window import LoggedIn
+from oms.venue.node.serving.queries import CannotAnswer
 from oms.wire.event_runs import numbered
 from oms.wire.extensions import SCALE
+from oms.wire.transport.keys import Role
 
 TICK_NS: Final = 500_000_000  # between two heartbeat checks of the gateway's session
 LATENCY_MS_MAX: Final = 10_000

@@ -1,7 +1,7 @@
 """Turns administration on and off for an HTTP gateway, by creating or removing its own key.
 
 Called by `oms gateway`, `oms up`, `oms cluster init` and `LocalVenue`. Running nodes and gateways
-notice the change (oms/transport/administering_keys.py). Repeating an interrupted change finishes
+notice the change (oms/wire/transport/administering_keys.py). Repeating an interrupted change finishes
 it. On several hosts, the operator copies the changed files.
 """
 
@@ -16,9 +16,9 @@ from oms.datadir.cluster_revision import publish_cluster
 from oms.datadir.folder import DataFolder
 from oms.errors import InvalidArgument
 from oms.runtime.atomic_files import sync_folder, write_whole
-from oms.transport import keys
-from oms.transport.administering_keys import key_name
-from oms.transport.published_keys import CLUSTER_FILE, FORMER, PublicKey
+from oms.wire.transport import keys
+from oms.wire.transport.administering_keys import key_name
+from oms.wire.transport.published_keys import CLUSTER_FILE, FORMER, PublicKey
 
 READ: Final = "docs/remote-administration.md, Turn administration on"
 

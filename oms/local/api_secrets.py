@@ -16,7 +16,7 @@ from oms.admin.session import AdminSession
 from oms.messages import link, views
 from oms.messages.enums import CredentialKind
 from oms.runtime.atomic_files import write_whole
-from oms.transport import keys
+from oms.wire.transport import keys
 
 _FILE: Final = re.compile(rf"{re.escape(keys.API_KEYS)}([0-9]+)")
 

@@ -12,7 +12,7 @@ from typing import Final
 from oms.config.fix import FILE_NAME as FIX_FILE
 from oms.config.tls import PRIVATE_NETWORK_FILE
 from oms.datadir.processes import TIMETABLE
-from oms.transport.keys import API_KEYS
+from oms.wire.transport.keys import API_KEYS
 
 API_PROTOCOLS: Final = ("http", "grpc")  # They read the reporting database and the schedule.
 SCHEDULE_FILES: Final = (f"{TIMETABLE}.toml", f"{TIMETABLE}.suspended")

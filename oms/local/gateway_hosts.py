@@ -19,8 +19,8 @@ from oms.local import authority, gateway_files
 from oms.local.new_venue import write_folder
 from oms.local.site import administering_keys
 from oms.runtime.atomic_files import write_whole
-from oms.transport import keys
-from oms.transport.published_keys import FORMER, PublicKey
+from oms.wire.transport import keys
+from oms.wire.transport.published_keys import FORMER, PublicKey
 
 STAGED: Final = "new-gateways"  # The path is relative to the operator's directory.
 SHARED_SECRET: Final = keys.secret_file(keys.Role.GATEWAY)

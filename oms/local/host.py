@@ -45,9 +45,9 @@ from oms.errors import InvalidConfiguration
 from oms.local import restored
 from oms.local.process_folders import add_gateway, keep, make_node, new_node_settings
 from oms.runtime.atomic_files import write_whole
-from oms.transport import keys
-from oms.transport.own_addresses import is_loopback_alias
-from oms.transport.published_keys import READ
+from oms.wire.transport import keys
+from oms.wire.transport.own_addresses import is_loopback_alias
+from oms.wire.transport.published_keys import READ
 
 _SUFFIX: Final = keys.secret_file("")
 

@@ -27,8 +27,8 @@ from oms.local.gateway_files import SCHEDULE_FILES
 from oms.local.new_venue import GENESIS
 from oms.runtime.atomic_files import sync_folder, write_whole
 from oms.runtime.system import is_disk_full
-from oms.transport import keys
-from oms.transport.published_keys import CLUSTER_FILE, FORMER, read_revision
+from oms.wire.transport import keys
+from oms.wire.transport.published_keys import CLUSTER_FILE, FORMER, read_revision
 
 READ: Final = "docs/reference/issued-directories.md"
 # The last revision that was copied. An earlier release removes the revision from `cluster.toml`.

@@ -53,10 +53,10 @@ from oms.local.past_log import write_past
 from oms.local.process_folders import make_gateway, make_node
 from oms.runtime.atomic_files import sync_folder, write_whole
 from oms.testvenue import reset
-from oms.timetable.first_schedule import schedule_files
-from oms.transport import keys
-from oms.transport.administering_keys import key_name
-from oms.transport.published_keys import CLUSTER_FILE, PublicKey
+from oms.venue.timetable.first_schedule import schedule_files
+from oms.wire.transport import keys
+from oms.wire.transport.administering_keys import key_name
+from oms.wire.transport.published_keys import CLUSTER_FILE, PublicKey
 
 GENESIS: Final = "genesis.bin"
 

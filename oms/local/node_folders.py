@@ -5,7 +5,7 @@ from pathlib import Path
 from oms.config import NodeSettings, load
 from oms.datadir.folder import DataFolder, open_folder
 from oms.errors import InvalidArgument, StorageError
-from oms.node.snapshot_shelf import NodeFolder
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder
 
 
 def chosen_nodes(data: Path, node_id: str | None) -> list[NodeFolder]:

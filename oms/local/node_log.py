@@ -7,10 +7,10 @@ from oms.admin.requests import NodeRequests
 from oms.datadir.cluster_file import read_cluster
 from oms.datadir.folder import is_of_several
 from oms.local.venue import LocalVenue
-from oms.node.event_file import ARCHIVE
-from oms.node.snapshot_shelf import NodeFolder
-from oms.replication.journal_reader import JournalReader, OnProgress, no_progress
-from oms.transport import keys
+from oms.venue.node.events.event_file import ARCHIVE
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder
+from oms.venue.replication.journal_reader import JournalReader, OnProgress, no_progress
+from oms.wire.transport import keys
 
 
 def open_log(

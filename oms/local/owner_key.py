@@ -14,8 +14,8 @@ from oms.datadir.folder import check_genesis, is_formatted, is_operators
 from oms.errors import InvalidArgument
 from oms.local.new_venue import GENESIS
 from oms.runtime.atomic_files import write_whole
-from oms.transport import keys
-from oms.transport.published_keys import FORMER, PublicKey
+from oms.wire.transport import keys
+from oms.wire.transport.published_keys import FORMER, PublicKey
 
 
 def replace_owner_key(path: Path) -> ClusterFile:

@@ -6,9 +6,9 @@ from typing import Final
 
 from oms import bounds
 from oms.datadir.folder import DataFolder
-from oms.replication.errors import die
-from oms.replication.journal import DiskJournal
-from oms.replication.journal_reader import OWN_TYPE
+from oms.venue.replication.errors import die
+from oms.venue.replication.journal import DiskJournal
+from oms.venue.replication.journal_reader import OWN_TYPE
 
 NO_OP: Final = b"\x01"  # the library's first entry of every log
 TERM: Final = 1

@@ -1,4 +1,4 @@
-"""Changes a venue's files when a new node replaces another one (oms/replication/README.md).
+"""Changes a venue's files when a new node replaces another one (oms/venue/replication/README.md).
 
 Called by `oms cluster replace`. On one machine the venue is stopped, and every node's lock is held.
 Promises: the plan, which is the next `venue.toml`, is on disk before anything else changes, and is
@@ -46,8 +46,8 @@ from oms.local.process_folders import make_node
 from oms.local.site import NODE_NAME, Placed, check_places
 from oms.messages.link import Replaced, Status
 from oms.runtime.atomic_files import sync_folder, write_whole
-from oms.transport import keys
-from oms.transport.published_keys import CLUSTER_FILE, FORMER, PublicKey
+from oms.wire.transport import keys
+from oms.wire.transport.published_keys import CLUSTER_FILE, FORMER, PublicKey
 
 SET_ASIDE: Final = "set-aside"
 READ: Final = "docs/trouble.md, Replace a node"

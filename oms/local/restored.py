@@ -23,10 +23,10 @@ from oms.datadir.folder import JOURNAL, to_toml
 from oms.datadir.restored_files import ORIGIN, RESTORED, list_in, node_in
 from oms.errors import StorageError
 from oms.local.process_folders import is_node_made
-from oms.node import copied_days
-from oms.replication.vote_file import VoteFile
 from oms.runtime.atomic_files import sync_folder, write_whole
-from oms.transport import keys
+from oms.venue.node.events import copied_days
+from oms.venue.replication.vote_file import VoteFile
+from oms.wire.transport import keys
 
 # These settings contain addresses and paths, of which a restored venue has its own.
 GATEWAY_PLACES: Final = ("nodes", "keys", "metrics")

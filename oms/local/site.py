@@ -46,11 +46,11 @@ from oms.local import authority, gateway_files
 from oms.local.fix_files import files_of_several_hosts
 from oms.local.new_venue import GENESIS, NewVenue, new_venue, write_folder
 from oms.runtime.atomic_files import sync_folder, write_whole
-from oms.transport import keys
-from oms.transport.administering_keys import key_name
-from oms.transport.names import resolve
-from oms.transport.own_addresses import is_loopback_alias
-from oms.transport.published_keys import READ, PublicKey
+from oms.wire.transport import keys
+from oms.wire.transport.administering_keys import key_name
+from oms.wire.transport.names import resolve
+from oms.wire.transport.own_addresses import is_loopback_alias
+from oms.wire.transport.published_keys import READ, PublicKey
 
 OPERATOR: Final = "operator"
 # Default ports of gateways: for OUCH 9000, for FIX 9001. An ITCH gateway has 9004 and 9005.

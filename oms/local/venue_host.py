@@ -9,9 +9,9 @@ from oms.admin.operation import ApiSecrets
 from oms.admin.session import AdminSession, AdminUnavailable
 from oms.datadir import listening
 from oms.datadir.ports import answered
-from oms.transport import keys
+from oms.wire.transport import keys
 lazy from oms.local.venue import LocalVenue
-lazy from oms.timetable.timetable_file import has_groups
+lazy from oms.venue.timetable.timetable_file import has_groups
 
 NEW_NAMES_S: Final = 0.05  # Within this time, the gateways fetch a changed directory.
 

@@ -14,7 +14,7 @@ from oms.datadir.folder import DataFolder
 from oms.datadir.last_words import Ending
 from oms.datadir.processes import COMPANIONS, HISTORY, ROBOTS
 from oms.errors import VenueUnavailable
-from oms.local.health import leader_of
+from oms.local.health.verdict import leader_of
 from oms.local.venue_layout import VenueLayout
 from oms.messages.link import GetStatus, Status
 from oms.runtime.system import is_listening

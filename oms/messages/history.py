@@ -1,7 +1,7 @@
 """Derives the session names and execution IDs of a venue that was restored from a backup.
 
 These differ from the names and IDs that the venue issued before the restore. A venue has history
-number 0 until it is restored from a backup (oms/reference/history.py).
+number 0 until it is restored from a backup (oms/reference/admin/history.py).
 """
 
 from typing import Final

@@ -29,13 +29,15 @@ from oms.messages import records
 from oms.messages.admin_kinds import PAYMENTS
 from oms.messages.enums import Entitlement, EventKind, LaterKind, Protocol, StatusFlag
 from oms.messages.reasons import NameReject, RejectReason
-from oms.reference import admin, named_commands, officer_limits, payment_keys, roles
+from oms.reference.admin import admin, payment_keys, roles
 from oms.reference.budget import Budget
+from oms.reference.checks import officer_limits
 from oms.reference.codes import ASKS_FOR_OTHERS
-from oms.reference.draft import Draft
-from oms.reference.order_events import Events
+from oms.reference.events.draft import Draft
+from oms.reference.events.order_events import Events
 from oms.reference.records import read
-from oms.reference.state import ActOutcome, Session, Venue
+from oms.reference.state.state import ActOutcome, Session, Venue
+from oms.reference.trading import named_commands
 
 
 class _Act(NamedTuple):

@@ -14,8 +14,10 @@ from typing import Final, NamedTuple
 
 import msgspec
 
-from oms.datafiles.unpacking import HEAD_BYTES, OpenedFile
-from oms.replay import (
+from oms.replay.converted import Converted
+from oms.replay.corrections import Corrections
+from oms.replay.disorder import Disorder, delays_of, disorder_of
+from oms.replay.formats import (
     databento_levels,
     itch,
     level_tables,
@@ -26,21 +28,19 @@ from oms.replay import (
     quote_tables,
     table_file,
 )
-from oms.replay.columns import CellTypes
-from oms.replay.converted import Converted
-from oms.replay.corrections import Corrections
-from oms.replay.disorder import Disorder, delays_of, disorder_of
-from oms.replay.frames import Frame, frame_table, is_frame
+from oms.replay.formats.order_table import read_orders
 from oms.replay.halts import with_implied_halts
 from oms.replay.level_orders import QUEUE_MODELS
 from oms.replay.lobster import EPOCH_S, NS, Kind, Messages
-from oms.replay.order_table import read_orders
 from oms.replay.packed_file import open_packed
 from oms.replay.progress import Bar
 from oms.replay.refusal import printed, refusal
 from oms.replay.scaling import Increments
-from oms.replay.table import Block, Table
+from oms.replay.tables.columns import CellTypes
+from oms.replay.tables.frames import Frame, frame_table, is_frame
+from oms.replay.tables.table import Block, Table
 from oms.replay.time_span import with_longest_pause
+from oms.runtime.datafiles.unpacking import HEAD_BYTES, OpenedFile
 
 FRAME: Final = "the table"  # in messages
 _LEVELS: Final = re.compile(r"message_(\d+)")  # LOBSTER's file names end so

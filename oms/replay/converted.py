@@ -6,10 +6,10 @@ from typing import Self
 
 import msgspec
 
-from oms.replay.databento_gaps import GapBounds
-from oms.replay.databento_rolls import RollTimes
 from oms.replay.disorder import Disorder
 from oms.replay.edges import Edges
+from oms.replay.formats.databento_gaps import GapBounds
+from oms.replay.formats.databento_rolls import RollTimes
 from oms.replay.lobster import Messages, Quotes
 from oms.replay.units import Units
 

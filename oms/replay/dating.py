@@ -13,7 +13,7 @@ import numpy as np
 from oms.admin import trading_day
 from oms.replay.converted import Converted
 from oms.replay.lobster import EPOCH_S, NS
-from oms.replay.packets import Integers
+from oms.replay.sending.packets import Integers
 
 # A daily file is cut by the time of arrival, so its first exchange times can precede midnight.
 EARLY_NS: Final = NS

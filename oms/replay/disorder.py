@@ -11,8 +11,8 @@ from typing import Final, NamedTuple
 import numpy as np
 
 from oms.replay.lobster import NS
-from oms.replay.packets import Integers
 from oms.replay.refusal import refusal
+from oms.replay.sending.packets import Integers
 from oms.replay.units import decimal_text
 
 DELAY_MAX_NS: Final = NS

@@ -9,7 +9,7 @@ from typing import Final
 import numpy as np
 import numpy.typing as npt
 
-from oms.replay.packets import Integers
+from oms.replay.sending.packets import Integers
 
 # From this time on, the data shows a side up to this price, or all of it if the price is 0.
 EDGE: Final = np.dtype([("time_ns", "<i8"), ("direction", "i1"), ("price", "<i8")])

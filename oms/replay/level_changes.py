@@ -10,8 +10,8 @@ from typing import Final
 import numpy as np
 import numpy.typing as npt
 
-from oms.replay.packets import Integers
-from oms.replay.table import Floats, Mask
+from oms.replay.sending.packets import Integers
+from oms.replay.tables.table import Floats, Mask
 
 
 @unique

@@ -24,8 +24,8 @@ from oms.replay.blocks import Blocks
 from oms.replay.edges import Edges, edges_of
 from oms.replay.level_changes import Change
 from oms.replay.lobster import NS, Messages
-from oms.replay.packets import Integers
 from oms.replay.progress import Bar
+from oms.replay.sending.packets import Integers
 
 QUEUE_MODELS: Final = {
     "cautious": "cancellations come from the back of each queue",

@@ -12,9 +12,9 @@ import numpy as np
 
 from oms.replay.alarms import Alarm
 from oms.replay.lobster import Kind, Messages
-from oms.replay.packets import Integers
 from oms.replay.scaling import FLOAT_ERROR, blocks_of
-from oms.replay.table import Floats, Mask
+from oms.replay.sending.packets import Integers
+from oms.replay.tables.table import Floats, Mask
 
 ERROR_SHARE_MAX: Final = 0.05  # of the resting or the traded quantity
 _GROUPS: Final = 31  # Orders are sorted in groups, which bounds the memory.

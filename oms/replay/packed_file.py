@@ -1,4 +1,4 @@
-"""Opens the file of a recording with `oms.datafiles`, and names the file in every error."""
+"""Opens the file of a recording with `oms.runtime.datafiles`, and names the file in every error."""
 
 import contextlib
 import itertools
@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
-from oms.datafiles.unpacking import OpenedFile, UnreadableFile, explaining_errors, unpacked
 from oms.replay.refusal import DO, refusal
+from oms.runtime.datafiles.unpacking import OpenedFile, UnreadableFile, explaining_errors, unpacked
 
 _SEARCHED_MAX: Final = 10_000  # entries of a directory
 

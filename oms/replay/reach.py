@@ -15,8 +15,8 @@ from oms.replay.disorder import moment_text
 from oms.replay.level_changes import Change
 from oms.replay.level_orders import Touch, update_due_ns
 from oms.replay.lobster import EPOCH_S, NS, Quotes
-from oms.replay.packets import Integers
-from oms.replay.table import Floats, Mask
+from oms.replay.sending.packets import Integers
+from oms.replay.tables.table import Floats, Mask
 
 _SILENCE_NS: Final = 30 * NS
 _FIRST_UPDATE_NS: Final = 60 * NS  # After a silence, trades can precede an update by this time.

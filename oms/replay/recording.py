@@ -20,12 +20,12 @@ from oms.errors import InvalidArgument
 from oms.replay import conversions
 from oms.replay.converted import Converted
 from oms.replay.dating import count_from_midnight
-from oms.replay.frames import Frame
 from oms.replay.leftovers import take_out_leftovers
 from oms.replay.lobster import DOLLAR, EPOCH_S, NS, Kind, Messages
 from oms.replay.progress import Bar, no_bar
 from oms.replay.rescaling import in_finer_units, with_increments
 from oms.replay.scaling import INFERRED, Increments
+from oms.replay.tables.frames import Frame
 from oms.replay.units import Units
 
 _VENUE_SYMBOL: Final = re.compile(rf"[!-~]{{1,{SYMBOL_BYTES_MAX}}}")

@@ -17,10 +17,10 @@ from oms.replay.alarms import Alarm
 from oms.replay.converted import Converted
 from oms.replay.lobster import DOLLAR, UNKNOWN_QUOTE, Kind, Messages
 from oms.replay.lots import Rounding, nearest_lots
-from oms.replay.packets import Integers
 from oms.replay.refusal import refusal
 from oms.replay.scaling import FAR_PRICES, NO_DIGITS, Increments, PriceRange
-from oms.replay.table import Floats, Mask
+from oms.replay.sending.packets import Integers
+from oms.replay.tables.table import Floats, Mask
 from oms.replay.units import USUAL_DECIMALS, Units, price_unit
 
 FAR_ORDERS: Final = f"orders {FAR_PRICES}"

@@ -17,9 +17,9 @@ from oms.bounds import ORDER_QTY_MAX, PRICE_MAX
 from oms.config import SettingsError
 from oms.errors import InvalidArgument
 from oms.messages.decimals import in_own_context
-from oms.replay.packets import Integers
 from oms.replay.refusal import refusal
-from oms.replay.table import Floats, Mask
+from oms.replay.sending.packets import Integers
+from oms.replay.tables.table import Floats, Mask
 from oms.replay.units import USUAL_DECIMALS, Units, decimal_text, price_unit
 
 DECIMALS: Final = range(-18, 23)  # Floats hold these powers of ten exactly.

@@ -12,9 +12,9 @@ import numpy as np
 from oms.replay.converted import Converted
 from oms.replay.disorder import delays_of, moment_text
 from oms.replay.lobster import DAY_S, EPOCH_S, NS
-from oms.replay.packets import Integers
 from oms.replay.refusal import refusal
-from oms.replay.table import Block, Mask
+from oms.replay.sending.packets import Integers
+from oms.replay.tables.table import Block, Mask
 
 PAUSE_DAYS_MAX: Final = 21  # The longest holidays close an exchange for about two weeks.
 DURATION_DAYS_MAX: Final = 366

@@ -1,7 +1,7 @@
 """Tells a process about to start on which further addresses it must listen.
 
 `main.py` calls this module for every process of a venue on several hosts. It must be quick to
-import, so it reads only the hosts from `cluster.toml`. oms/transport/own_addresses.py explains the
+import, so it reads only the hosts from `cluster.toml`. oms/wire/transport/own_addresses.py explains the
 addresses.
 """
 
@@ -16,8 +16,8 @@ from oms.datadir.processes import COMPANIONS, Program
 from oms.errors import VenueUnavailable
 from oms.runtime.addresses import split_address
 from oms.runtime.process_log import Log
-from oms.transport import own_addresses
-from oms.transport.published_keys import CLUSTER_FILE, load_cluster
+from oms.wire.transport import own_addresses
+from oms.wire.transport.published_keys import CLUSTER_FILE, load_cluster
 
 
 class _Process(msgspec.Struct):
@@ -86,6 +86,6 @@ def _listening_host(data: Path, program: Program, *, is_required: bool) -> str:
         own = (node.raft for node in settings.nodes if node.node_id == program.name)
         address = settings.listen or next(own, "")
     else:
-        override = data / f"{program.name}.metrics"  # See oms/metrics/companion.py.
+        override = data / f"{program.name}.metrics"  # See oms/venue/metrics/companion.py.
         address = override.read_text("utf-8").strip() if override.exists() else settings.metrics
     return split_address(address)[0]

@@ -1,4 +1,4 @@
-"""Sorts the positions of event records into the tables of oms/node/event_index.py."""
+"""Sorts the positions of event records into the tables of oms/venue/node/events/event_index.py."""
 
 from cpython cimport array
 from libc.stdint cimport int64_t

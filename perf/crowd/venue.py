@@ -16,13 +16,13 @@ from oms.admin.instruments import UNSIGNED
 from oms.admin.session import AdminSession
 from oms.config import AccountConfig, InstrumentConfig, UserConfig, VenueConfig
 from oms.datadir.guardian import guarded_folder
-from oms.gateways.api.identity import TOKEN_MS, Identity
+from oms.gateways.api.auth.identity import TOKEN_MS, Identity
 from oms.local.venue import LocalVenue
 from oms.local.venue_host import api_secrets_in
 from oms.messages.admin_commands import SetCredential
 from oms.messages.enums import CredentialKind
 from oms.messages.passwords import KEY_BYTES, hash_password
-from oms.transport import keys
+from oms.wire.transport import keys
 from perf.started_venue import rules_of, run_oms
 
 ROOT: Final = Path(__file__).resolve().parents[2]

@@ -20,9 +20,9 @@ import zmq
 
 from oms.config import NodeAddress
 from oms.messages import link
-from oms.plane.zmq_socket import ZmqSocket
-from oms.transport import keys, sockets
+from oms.venue.plane.zmq_socket import ZmqSocket
 from oms.wire import frames
+from oms.wire.transport import keys, sockets
 from perf.builds_in_turn import NoFigure, Run
 
 SILENCE_S: Final = 60

@@ -14,7 +14,7 @@ import urllib.request
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from oms.chaos.fix_session import BEGIN_STRING, VENUE
+from oms.check.chaos.fix_session import BEGIN_STRING, VENUE
 from oms.config import UserConfig
 from oms.wire.fix import Field, encode
 from oms.wire.fix_values import write_time

@@ -19,8 +19,8 @@ from msgspec.structs import replace
 from oms.cli.up_metrics import addresses
 from oms.config import InstrumentConfig, VenueConfig
 from oms.datadir.processes import HISTORY
-from oms.history.store import tables_of
 from oms.local.venue import LocalVenue
+from oms.venue.history.store import tables_of
 from perf.bench_fix import ANSWER_S
 from perf.bench_history import wait_for_rows
 from perf.builds_in_turn import NoFigure, Run

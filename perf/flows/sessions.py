@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from typing import Final, Protocol
 
-from oms.chaos.fix_session import BEGIN_STRING, VENUE, FixSession
+from oms.check.chaos.fix_session import BEGIN_STRING, VENUE, FixSession
 from oms.config import UserConfig
 from oms.wire import ouch, soupbin
 from oms.wire import ouch_messages as m

@@ -14,8 +14,8 @@ import msgspec
 import numpy as np
 
 from oms.local.venue import LocalVenue
-from oms.replay.flow import Flow
-from oms.replay.stream import SessionStream
+from oms.replay.sending.flow import Flow
+from oms.replay.sending.stream import SessionStream
 from perf.figures import quantiles
 from perf.host_usage import HostUsage
 from perf.peers.grpc_wire import CallFailed, Channel, field_bytes

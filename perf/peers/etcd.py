@@ -40,8 +40,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent.parent))
 from oms.admin.samples import replay_config
 from oms.client.errors import ClientError
 from oms.local.venue import LocalVenue, VenueError
-from oms.replay.flow import Flow, build
 from oms.replay.lobster import MESSAGE, Kind
+from oms.replay.sending.flow import Flow, build
 from perf.disk import sync_alone
 from perf.figures import Figures, progress, show
 from perf.host_usage import HOST_CPU

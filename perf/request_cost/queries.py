@@ -18,7 +18,7 @@ from oms.admin.operations import QUERIES
 from oms.cli.admin.administrator import speaking_to
 from oms.cli.main import app
 from oms.gateways.api.calls import Route
-from oms.gateways.api.routes import ROUTES
+from oms.gateways.api.handlers.routes import ROUTES
 from oms.gateways.dialects.alpaca.dialect import ALPACA
 from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.dialects.table import Dialect

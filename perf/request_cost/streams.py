@@ -11,8 +11,8 @@ from typing import Final, get_args, get_type_hints
 
 from websockets.sync.client import ClientConnection, connect
 
-from oms.gateways.api.state_channels import KINDS
-from oms.gateways.api.stream_messages import Subscribe
+from oms.gateways.api.schema.stream_messages import Subscribe
+from oms.gateways.api.streams.state_channels import KINDS
 from oms.grpc import quorate_pb2
 from perf.bench_dialects import STREAMS
 from perf.request_cost.case import Case, Request

@@ -29,8 +29,8 @@ from oms.config import (
 from oms.datadir.guardian import guarded_folder
 from oms.datadir.processes import HISTORY, Processes
 from oms.grpc.quorate_pb2_grpc import QuorateStub
-from oms.history.store import Store, layout_of
 from oms.local.venue import LocalVenue
+from oms.venue.history.store import Store, layout_of
 from perf.builds_in_turn import OWN
 from perf.started_venue import run_oms
 

@@ -13,8 +13,8 @@ from pathlib import Path
 from typing import Final
 
 from oms.config import VenueConfig
-from oms.history.store import tables_of
 from oms.local.venue import LocalVenue
+from oms.venue.history.store import tables_of
 from oms.wire import open_orders, soupbin
 from perf.bench_fix import ANSWER_S, OuchLine
 from perf.bench_history import wait_for_rows

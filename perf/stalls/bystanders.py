@@ -19,7 +19,7 @@ from http import HTTPStatus
 from multiprocessing.connection import Connection
 from typing import Final, NamedTuple
 
-from oms.chaos.http_requests import AnswerReader, bearer, write_request
+from oms.check.chaos.http_requests import AnswerReader, bearer, write_request
 from oms.config import UserConfig
 from oms.local.venue import LocalVenue
 from oms.wire import ouch, soupbin

@@ -9,7 +9,7 @@ from msgspec import inspect as types
 
 from oms.config import COUNT_MAX, NUMBER_MAX, GatewaySettings, NodeSettings, VenueConfig
 from oms.config.fix import FixSettings
-from oms.timetable.timetable_file import TimetableFile
+from oms.venue.timetable.timetable_file import TimetableFile
 from scripts.reference.docstrings import parse
 
 _INTRODUCTION: Final = """\

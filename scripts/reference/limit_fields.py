@@ -100,7 +100,7 @@ TARGETS: Final = (
     Target("oms/messages/limit_views.py", "class LimitsView(", table.IN_LIMITS, _view_field, True),
     Target("oms/reference/limit_state.py", "class Limits(", table.IN_LIMITS,
            lambda row: f"{row.name}: int = 0"),
-    Target("oms/reference/risk_admin.py", "class Risk(", table.OF_SET_RISK,
+    Target("oms/reference/admin/risk_admin.py", "class Risk(", table.OF_SET_RISK,
            lambda row: f"{row.name}: int"),
     Target(_CONFIG, "class AccountConfig(", _ACCOUNT_KEYS, _account_key, True),
     Target(_CONFIG, "class SessionLimitsConfig(", table.OF_SESSIONS, _default_key, True),
@@ -110,7 +110,7 @@ TARGETS: Final = (
            _operation_field),
     Target("gateways/http/admin/contract.py", "class RiskLimits(",
            [row for row in _OF_ACCOUNTS if row.unit is not Unit.BAN], _response_field),
-    Target("gateways/http/web/quantity_limits.js", "export const LIMIT_UNITS", table.LIMITS,
+    Target("gateways/http/web/admin/quantity_limits.js", "export const LIMIT_UNITS", table.LIMITS,
            _console_unit),
 )
 # fmt: on

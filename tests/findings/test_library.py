@@ -1,4 +1,4 @@
-"""What is wrong in PySyncObj 0.3.17, a test a finding (oms/replication/README.md has the table).
+"""What is wrong in PySyncObj 0.3.17, a test a finding (oms/venue/replication/README.md has the table).
 
 Each is a strict xfail that accepts the broken promise alone: it turns red if the library is mended,
 and if it fails for another reason. That ours keeps these promises is shown by the tests of the same

@@ -9,7 +9,7 @@ import subprocess
 import pytest
 import yaml
 
-from oms.chaos import networks
+from oms.check.chaos import networks
 from oms.client import Client
 from tests.hosts.containers import Container
 from tests.hosts.loopback_site import until

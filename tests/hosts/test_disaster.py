@@ -6,11 +6,11 @@ import shutil
 
 import pytest
 
-from oms.backup.checking import verify
-from oms.backup.followed import read_entries
-from oms.chaos.clients import chaos_config
+from oms.check.chaos.clients import chaos_config
 from oms.check.log_source import entries
-from oms.replication.journal_reader import no_progress
+from oms.local.backup.checking import verify
+from oms.local.backup.followed import read_entries
+from oms.venue.replication.journal_reader import no_progress
 from tests.hosts.machines import DATA, give_to_user
 from tests.hosts.test_machines import (
     OPERATOR,

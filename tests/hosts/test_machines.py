@@ -20,8 +20,8 @@ from typing import Final
 import msgspec
 import pytest
 
-from oms.chaos import networks
-from oms.chaos.clients import chaos_config
+from oms.check.chaos import networks
+from oms.check.chaos.clients import chaos_config
 from oms.check.judge import check
 from oms.check.log_source import choose
 from oms.config import VenueConfig

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from oms.chaos.clients import chaos_config
+from oms.check.chaos.clients import chaos_config
 from oms.check.judge import check
 from oms.check.log_source import choose
 from oms.runtime.release import installed_version

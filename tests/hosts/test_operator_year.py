@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from oms.chaos.clients import chaos_config
+from oms.check.chaos.clients import chaos_config
 from tests.hosts.machines import NameServer
 from tests.hosts.test_machines import (
     OPERATOR,

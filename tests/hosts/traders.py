@@ -17,9 +17,9 @@ from pathlib import Path
 
 import uvloop
 
-from oms.chaos import fix_trader
-from oms.chaos.clients import Clients
-from oms.chaos.trader import Gateways
+from oms.check.chaos import fix_trader
+from oms.check.chaos.clients import Clients
+from oms.check.chaos.trader import Gateways
 from oms.check.history import SUFFIX, Clock, Recorder
 from oms.client.outside import give_up_early
 from oms.config import VenueConfig, load

@@ -8,8 +8,8 @@ import pytest
 from oms.cli.log import entries
 from oms.local.replacement import Replacement
 from oms.local.venue import LocalVenue
-from oms.node.event_file import AllEvents
-from oms.node.snapshot_shelf import NodeFolder
+from oms.venue.node.events.event_file import AllEvents
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder
 from tests.integration.test_day_roll import Rolled, status, venue, wait
 from tests.support.backups import entries_of
 from tests.support.node_rig import TIMEOUT_S

@@ -9,14 +9,14 @@ from datetime import UTC, datetime
 import pytest
 
 from oms.admin.samples import demo_config
-from oms.backup import source
-from oms.backup.copying import Agreed, copy_venue
-from oms.backup.kept import read_backup
 from oms.bounds import EVENT_BYTES
 from oms.client import Client
 from oms.lab import Market
+from oms.local.backup import source
+from oms.local.backup.copying import Agreed, copy_venue
+from oms.local.backup.kept import read_backup
 from oms.local.venue import LocalVenue
-from oms.replication.journal_reader import no_progress
+from oms.venue.replication.journal_reader import no_progress
 from tests.support.days import roll
 from tests.support.oms_command import oms_here
 from tests.support.shared_venue import PASSWORD

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from oms.local.venue import LocalVenue
-from oms.replication import snapshot_file
+from oms.venue.replication import snapshot_file
 from tests.support.crash_evidence import event_log, run_and_stop
 from tests.support.crash_load import PATIENCE_S
 

@@ -10,13 +10,13 @@ from pathlib import Path
 
 import pytest
 
-from oms.chaos import fault_control
-from oms.chaos import run as chaos_run
-from oms.chaos.arena import GATEWAYS, NODE_MODULE, OTHER_GATEWAYS, arena
-from oms.chaos.clients import FIX_TRADERS, GRPC_TRADERS, HTTP_TRADERS, chaos_config
-from oms.chaos.disk.fuse import why_not
-from oms.chaos.forgetful_disk import ForgetfulDisk
-from oms.chaos.run import Plan, Run
+from oms.check.chaos import fault_control
+from oms.check.chaos import run as chaos_run
+from oms.check.chaos.arena import GATEWAYS, NODE_MODULE, OTHER_GATEWAYS, arena
+from oms.check.chaos.clients import FIX_TRADERS, GRPC_TRADERS, HTTP_TRADERS, chaos_config
+from oms.check.chaos.disk.fuse import why_not
+from oms.check.chaos.forgetful_disk import ForgetfulDisk
+from oms.check.chaos.run import Plan, Run
 from oms.check.history import HISTORIES, FrameKind, find_histories, read_history
 from oms.check.log_source import LOG_FILE
 from oms.cli import chaos as chaos_command

@@ -18,7 +18,7 @@ from oms.client.orders import OrderState
 from oms.client.prices import PriceUnits, price_units
 from oms.messages.executions import OrderEvent
 from oms.messages.market_data import BookTop, Trade
-from oms.transport import topics
+from oms.wire.transport import topics
 from tests.support.admin_verbs import admin
 from tests.support.days import roll
 from tests.support.feed_child import Settings

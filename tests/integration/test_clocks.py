@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from oms.admin.session import AdminSession
 from oms.admin.trading_day import date_of
 from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS
-from oms.local.health import Verdict
+from oms.local.health.verdict import Verdict
 from oms.wire.fix_values import read_time
 from tests.support.fix_client import FixClient
 from tests.support.http_client import fetch, url_of

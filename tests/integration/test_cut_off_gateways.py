@@ -9,10 +9,10 @@ import msgspec
 import pytest
 import zmq
 
-from oms.chaos.networks import readdress
-from oms.chaos.relay import Way
+from oms.check.chaos.networks import readdress
+from oms.check.chaos.relay import Way
 from oms.client import AsyncClient, Client, Disconnected
-from oms.transport import keys, sockets
+from oms.wire.transport import keys, sockets
 from tests.support.fix_client import FixClient
 from tests.support.operated_venue import wait_for
 from tests.support.relay import Relays

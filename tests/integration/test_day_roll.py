@@ -14,9 +14,9 @@ import pytest
 from oms.bounds import EVENT_BYTES
 from oms.cli.log import entries
 from oms.messages import link
-from oms.node.event_file import EventFile
-from oms.node.main import START_S, STOP_S
-from oms.replication import journal_folder, snapshot_file
+from oms.venue.node.events.event_file import EventFile
+from oms.venue.node.main import START_S, STOP_S
+from oms.venue.replication import journal_folder, snapshot_file
 from tests.support.crash_load import new_seed
 from tests.support.init_system import WATCHDOG_US, watching
 from tests.support.node_rig import ORDERS_PER_PUSH, TIMEOUT_S, Rig, node_venue, orders

@@ -11,7 +11,7 @@ from oms.client.errors import FeedForbidden
 from oms.client.feed import FeedReader
 from oms.messages.executions import OrderEvent
 from oms.messages.market_data import Trade
-from oms.transport import keys, sockets, topics
+from oms.wire.transport import keys, sockets, topics
 from tests.support.admin_verbs import admin, refused
 from tests.support.told import next_of_today
 

@@ -22,11 +22,11 @@ from typing import Final
 
 import pytest
 
-from oms.chaos.disk import fuse
-from oms.chaos.disk.fuse import why_not
-from oms.chaos.fault_node import delayed
-from oms.chaos.forgetful_disk import DiskError, ForgetfulDisk
-from oms.chaos.switch import Switch
+from oms.check.chaos.disk import fuse
+from oms.check.chaos.disk.fuse import why_not
+from oms.check.chaos.fault_node import delayed
+from oms.check.chaos.forgetful_disk import DiskError, ForgetfulDisk
+from oms.check.chaos.switch import Switch
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(60)]
 PATIENCE_S: Final = 20.0
@@ -316,7 +316,7 @@ def test_it_ends_with_whoever_made_it(tmp_path, disk):
     folder.mkdir()
     program = (
         "import os, sys\nfrom pathlib import Path\n"
-        "from oms.chaos.forgetful_disk import ForgetfulDisk\n"
+        "from oms.check.chaos.forgetful_disk import ForgetfulDisk\n"
         "disk = ForgetfulDisk.over(Path(sys.argv[1]))\n"
         "assert os.path.ismount(sys.argv[1])\n"
         "os.kill(os.getpid(), 9)\n"
@@ -407,7 +407,7 @@ def test_it_can_be_mounted_in_a_user_namespace(tmp_path, disk):
     folder.mkdir()
     program = (
         "import sys\nfrom contextlib import closing\nfrom pathlib import Path\n"
-        "from oms.chaos.forgetful_disk import ForgetfulDisk\n"
+        "from oms.check.chaos.forgetful_disk import ForgetfulDisk\n"
         "folder = Path(sys.argv[1])\n"
         "with closing(ForgetfulDisk.over(folder)) as disk:\n"
         "    (folder / 'file').write_bytes(b'x')\n"

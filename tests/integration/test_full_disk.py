@@ -16,7 +16,7 @@ from oms.messages import link
 from oms.messages.commands import CancelOrder
 from oms.messages.enums import OUCH_POLICY, EventKind
 from oms.messages.reasons import RejectReason
-from oms.replication import journal_folder
+from oms.venue.replication import journal_folder
 from tests.support import troubles
 from tests.support.node_parts import CONFIG, SESSION
 from tests.support.node_rig import OUTCOMES, TIMEOUT_S, Rig, node_venue, orders

@@ -9,7 +9,7 @@ import time
 import pytest
 
 from oms.datadir.ports import free_ports
-from oms.transport.sockets import UNACKNOWLEDGED_MS
+from oms.wire.transport.sockets import UNACKNOWLEDGED_MS
 from tests.support import queue_ends
 from tests.support.key_files import make_keys
 from tests.support.queue_ends import CONNECTIONS, QUEUE

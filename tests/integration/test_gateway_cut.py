@@ -3,7 +3,7 @@
 import pytest
 
 from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS
-from oms.local.health import Verdict
+from oms.local.health.verdict import Verdict
 from tests.support.troubled_venue import GATEWAY, troubled_venue
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(180)]

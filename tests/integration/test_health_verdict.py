@@ -9,7 +9,7 @@ from random import Random
 
 import pytest
 
-from oms.local.health import Verdict
+from oms.local.health.verdict import Verdict
 from oms.messages.link import log_time_ns
 from tests.support.seeds import seed_of_this_run
 from tests.support.troubled_venue import DAY_NS, GATEWAY, PATIENCE_S, troubled_venue

@@ -11,7 +11,7 @@ import time
 
 import pytest
 
-from oms.chaos.relay import Way
+from oms.check.chaos.relay import Way
 from oms.messages.enums import EventKind
 from tests.support import troubles
 from tests.support.hops import hop_venue

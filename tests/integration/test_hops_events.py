@@ -8,7 +8,7 @@ import asyncio
 
 import pytest
 
-from oms.chaos.relay import Way
+from oms.check.chaos.relay import Way
 from oms.messages.enums import EventKind
 from tests.support.hop_trader import GATEWAYS
 from tests.support.hops import NODES, hop_venue

@@ -10,11 +10,11 @@ import time
 import pytest
 
 from oms.bounds import EVENT_BYTES
-from oms.chaos.relay import Way
+from oms.check.chaos.relay import Way
 from oms.messages.enums import EventKind
-from oms.node.event_file import EventFile
-from oms.replication import snapshot_file
-from oms.replication.segment_maker import segment_numbers
+from oms.venue.node.events.event_file import EventFile
+from oms.venue.replication import snapshot_file
+from oms.venue.replication.segment_maker import segment_numbers
 from tests.support.hops import hop_venue
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(180)]

@@ -9,7 +9,7 @@ import asyncio
 import pytest
 
 from oms.bounds import COMMAND_TTL_NS
-from oms.chaos.relay import Way
+from oms.check.chaos.relay import Way
 from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS, gateway_lease_ns
 from oms.messages.enums import EventKind
 from tests.support import troubles

@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from oms.gateways.api import past_days
+from oms.gateways.api.stored import past_days
 from tests.support.browser import DRIVER, browser
 from tests.support.console import with_console
 from tests.unit.gateways.administered_api import PASSWORD, play_administered

@@ -4,8 +4,8 @@ from contextlib import closing
 
 import pytest
 
-from oms.chaos.networks import Links
-from oms.chaos.relay import Relays
+from oms.check.chaos.networks import Links
+from oms.check.chaos.relay import Relays
 from oms.local import LocalVenue, demo_config
 from tests.integration.test_http_page_answers import Visit
 from tests.integration.test_http_page_outage import ALL_UP, ONE_UP, TWO_UP, down_nodes

@@ -6,7 +6,7 @@ from decimal import Decimal
 
 import pytest
 
-from oms.gateways.api import past_days
+from oms.gateways.api.stored import past_days
 from oms.gateways.grpc.server import GrpcServer
 from oms.gateways.http.console import feed
 from oms.grpc import quorate_pb2 as pb

@@ -171,7 +171,7 @@ def column(console, index):
 @case
 def every_operation_is_classified(console):
     harmless, described = console.page.run(
-        "return import('/web/consequences.js')"
+        "return import('/web/admin/consequences.js')"
         ".then((all) => [all.HARMLESS, Object.keys(all.CONSEQUENCES)])"
     )
     assert sorted(harmless + described) == sorted(OFFERED), "classify it in consequences.js"

@@ -32,7 +32,7 @@ COUNT_PRESSES = """
 """
 # The script replaces the ticket's contents, and returns what the ticket then shows.
 WRITE = """
-    return import("/web/ticket_form.js").then(({write, read}) => {
+    return import("/web/market/ticket_form.js").then(({write, read}) => {
         write(%s);
         ticket.dispatchEvent(new Event("input"));
         const [label, preview, caveat] = ["send", "forecast", "caveat"]

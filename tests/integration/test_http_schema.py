@@ -8,7 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from oms.gateways.api import past_days, venue
+from oms.gateways.api import venue
+from oms.gateways.api.stored import past_days
 from tests.support.seeds import seed_of_this_run
 from tests.unit.gateways.administered_api import play_administered
 from tests.unit.gateways.reporting import Reporting

@@ -17,8 +17,8 @@ from websockets.sync.client import connect
 from oms.admin.samples import GUEST
 from oms.client import Client, FeedForbidden, FeedReader, MarketData, PriceUnits, Terms
 from oms.messages.link import FollowTopic, Frames, Refusal
-from oms.transport import keys, sockets
 from oms.wire import soupbin
+from oms.wire.transport import keys, sockets
 from tests.support.days import roll
 from tests.support.http_client import fetch
 from tests.support.itch_book import messages

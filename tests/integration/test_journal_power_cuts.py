@@ -9,8 +9,8 @@ from contextlib import closing
 
 import pytest
 
-from oms.chaos.disk.fuse import why_not
-from oms.chaos.forgetful_disk import ForgetfulDisk
+from oms.check.chaos.disk.fuse import why_not
+from oms.check.chaos.forgetful_disk import ForgetfulDisk
 from tests.support.crash_load import new_seed
 from tests.support.journals import entry, fill, make, reopen
 from tests.support.raft_cluster import Fatal

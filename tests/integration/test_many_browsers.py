@@ -10,7 +10,7 @@ import pytest
 import uvloop
 from websockets.asyncio.client import connect
 
-from oms.transport.process_start import raise_open_files
+from oms.wire.transport.process_start import raise_open_files
 from perf import console_traffic
 from perf.builds_in_turn import OWN
 from perf.traders_venue import traders_config, traders_venue

@@ -23,11 +23,11 @@ from oms.datadir.listening import split
 from oms.datadir.ports import free_ports
 from oms.local.venue import LocalVenue
 from oms.messages.records import RULES_KNOWN
-from oms.plane.log import LinkError
-from oms.plane.log_constants import FRAME_HEAD
-from oms.replication.raft_session import RaftSession, new_nonce
 from oms.runtime.release import installed_version
-from oms.transport import keys, sockets
+from oms.venue.plane.log import LinkError
+from oms.venue.plane.log_constants import FRAME_HEAD
+from oms.venue.replication.raft_session import RaftSession, new_nonce
+from oms.wire.transport import keys, sockets
 from tests.support.http_client import fetch, url_of
 from tests.support.numbering_trader import Trader
 from tests.support.oms_command import oms_here

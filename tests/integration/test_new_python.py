@@ -14,9 +14,9 @@ import psutil
 import psycopg
 import pytest
 
-from oms.backup.followed import read_end
-from oms.backup.kept import read_backup
 from oms.client import Client
+from oms.local.backup.followed import read_end
+from oms.local.backup.kept import read_backup
 from oms.runtime.release import installed_version
 from tests.integration.test_upgrade import NEW, OWNER, Upgrade, enter_long_lived_orders
 from tests.support import postgres, released

@@ -22,12 +22,12 @@ from oms.messages.admin_commands import DepositCash
 from oms.messages.commands import Login
 from oms.messages.enums import EventKind, Protocol
 from oms.messages.event_records import unpack_event
-from oms.node import genesis
-from oms.node.engine import make_engine
-from oms.replication import snapshot_file
-from oms.replication.snapshot_file import Snapshot
-from oms.transport import topics
+from oms.venue.node import genesis
+from oms.venue.node.engine import make_engine
+from oms.venue.replication import snapshot_file
+from oms.venue.replication.snapshot_file import Snapshot
 from oms.wire import frames
+from oms.wire.transport import topics
 from tests.support.crash_evidence import directory_of
 from tests.support.node_parts import ADMIN_SESSION
 from tests.support.node_rig import TIMEOUT_S, Rig, engine_kind, node_venue, orders, replay_events
@@ -167,7 +167,7 @@ def refused_start(venue, node_id):
     """Start a node that must refuse; its reason."""
     settings = venue.folder.node_settings(node_id)
     done = subprocess.run(
-        [sys.executable, "-m", "oms.node.main", "--settings", str(settings)],
+        [sys.executable, "-m", "oms.venue.node.main", "--settings", str(settings)],
         capture_output=True,
         text=True,
         timeout=TIMEOUT_S,

@@ -10,9 +10,9 @@ import pytest
 from oms.config.timeouts import gateway_lease_ns
 from oms.datadir.processes import Processes
 from oms.local.venue import LocalVenue
-from oms.node.engine import make_engine
-from oms.node.genesis import split_entries
-from oms.replication.segment_maker import segment_path
+from oms.venue.node.engine import make_engine
+from oms.venue.node.genesis import split_entries
+from oms.venue.replication.segment_maker import segment_path
 from tests.support.node_on_disk import flip
 from tests.support.oms_command import oms_here
 from tests.support.process_logs import logged

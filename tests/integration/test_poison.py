@@ -13,7 +13,7 @@ import pytest
 from oms.cli.log import skip
 from oms.config import SettingsError
 from oms.messages.enums import EventKind
-from oms.node import poison, skip_orders
+from oms.venue.node.recovery import poison, skip_orders
 from tests.support.node_rig import TIMEOUT_S, Rig, node_venue, orders
 from tests.support.process_logs import logged
 from tests.support.troubles import MODULE, POISON

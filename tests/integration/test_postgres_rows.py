@@ -18,16 +18,16 @@ import pytest
 
 from oms._core.engine import Engine
 from oms.bounds import EVENT_BYTES
-from oms.history import binary_copy
-from oms.history.postgres import connection, corrections, source, target
-from oms.history.postgres.connection import Connection
-from oms.history.postgres.copying import copy_batch
-from oms.history.postgres.errors import Unavailable
-from oms.history.store import FILE, Store
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import EventKind, Phase, Side
 from oms.messages.event_records import unpack_event
+from oms.venue.history import binary_copy
+from oms.venue.history.postgres import connection, corrections, source, target
+from oms.venue.history.postgres.connection import Connection
+from oms.venue.history.postgres.copying import copy_batch
+from oms.venue.history.postgres.errors import Unavailable
+from oms.venue.history.store import FILE, Store
 from tests.properties.test_history_gaps import log_without, store_random_log, update
 from tests.support import postgres
 from tests.support.exported import (

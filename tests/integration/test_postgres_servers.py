@@ -11,11 +11,11 @@ import psycopg
 import pytest
 
 from oms.cli.report import postgres_follow
-from oms.history.postgres import connection, tables, target
-from oms.history.postgres.connection import Connection, parse_dsn
-from oms.history.postgres.copying import copy_batch
-from oms.history.postgres.errors import SchemaMissing, Unavailable
-from oms.history.store import FILE
+from oms.venue.history.postgres import connection, tables, target
+from oms.venue.history.postgres.connection import Connection, parse_dsn
+from oms.venue.history.postgres.copying import copy_batch
+from oms.venue.history.postgres.errors import SchemaMissing, Unavailable
+from oms.venue.history.store import FILE
 from tests.integration import test_postgres_rows
 from tests.integration.test_postgres_rows import ACCOUNTS, assert_exported, quantities
 from tests.support import postgres

@@ -1,6 +1,6 @@
 """What clients received is there after the power of every node went at once, under load.
 
-The nodes run on forgetful disks (oms/chaos/forgetful_disk.py). The evidence is that of
+The nodes run on forgetful disks (oms/check/chaos/forgetful_disk.py). The evidence is that of
 tests/integration/test_crashes.py. Mounting such disks needs root or a user namespace; without them
 these tests are skipped with a reason.
 """
@@ -9,7 +9,7 @@ import asyncio
 
 import pytest
 
-from oms.chaos.disk.fuse import why_not
+from oms.check.chaos.disk.fuse import why_not
 from oms.messages.enums import Protocol
 from tests.support import troubles
 from tests.support.crash_evidence import (

@@ -6,7 +6,7 @@ import shutil
 import pytest
 
 from oms.local.venue import LocalVenue, VenueError
-from oms.replication.segment_maker import segment_path
+from oms.venue.replication.segment_maker import segment_path
 from tests.support.node_on_disk import flip
 from tests.support.operated_venue import operated_venue
 

@@ -21,7 +21,7 @@ from oms.messages import admin_commands as ac
 from oms.messages import link, views
 from oms.messages.commands import Act, Login
 from oms.messages.enums import Protocol
-from oms.transport import keys, sockets
+from oms.wire.transport import keys, sockets
 from tests.integration.test_proxies import Front
 from tests.support.certificates import make_certificate
 from tests.support.http_client import fetch

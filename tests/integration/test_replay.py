@@ -14,7 +14,7 @@ import pytest
 
 from oms.client import Client
 from oms.local.venue import LocalVenue
-from oms.replay.report import ReplayReport
+from oms.replay.sending.report import ReplayReport
 from tests.support.oms_command import oms_here
 from tests.unit.replay.recordings import LINES, ROWS, written
 

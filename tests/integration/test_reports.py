@@ -16,7 +16,7 @@ from typer.testing import CliRunner
 from oms.cli.main import app
 from oms.datadir import history_on_demand
 from oms.datadir.processes import HISTORY
-from oms.history.store import tables_of
+from oms.venue.history.store import tables_of
 from tests.support.admin_verbs import admin
 from tests.support.http_client import fetch
 from tests.support.seeds import seed_of_this_run

@@ -16,12 +16,12 @@ from oms.admin.samples import GUEST
 from oms.client.blocking import Client
 from oms.local.venue import LocalVenue, VenueError
 from oms.messages import link, views
-from oms.plane.log import pack_record
-from oms.plane.log_constants import KIND_ENTRY, RECORD_HEADER_BYTES
-from oms.replication import journal_format as fmt
-from oms.replication import snapshot_file
-from oms.replication.journal import DiskJournal
-from oms.replication.segment_maker import segment_path
+from oms.venue.plane.log import pack_record
+from oms.venue.plane.log_constants import KIND_ENTRY, RECORD_HEADER_BYTES
+from oms.venue.replication import journal_format as fmt
+from oms.venue.replication import snapshot_file
+from oms.venue.replication.journal import DiskJournal
+from oms.venue.replication.segment_maker import segment_path
 from tests.support.crash_evidence import (
     ASK_S,
     assert_log_explains_everything,

@@ -13,23 +13,23 @@ import pytest
 
 from oms.admin.requests import NodeRequests, RequestForbidden
 from oms.admin.samples import demo_config
-from oms.backup.checking import verify
-from oms.backup.followed import read_end
-from oms.backup.kept import files_below, read_backup
 from oms.client import Client, LoginRejected, PriceUnits, VenueRestored
 from oms.datadir.saved_passwords import passwords_after_restore
-from oms.history.store import tables_of
 from oms.lab.day_clock import DayClock
+from oms.local.backup.checking import verify
+from oms.local.backup.followed import read_end
+from oms.local.backup.kept import files_below, read_backup
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
 from oms.messages.commands import Login
 from oms.messages.enums import Phase, Protocol
 from oms.messages.rule_versions import RULES_SERVED
-from oms.replication.journal_reader import no_progress
-from oms.timetable.first_schedule import schedule_files
-from oms.transport import keys
+from oms.venue.history.store import tables_of
+from oms.venue.replication.journal_reader import no_progress
+from oms.venue.timetable.first_schedule import schedule_files
 from oms.wire import soupbin
 from oms.wire.fix_values import write_time
+from oms.wire.transport import keys
 from tests.integration.test_backup import opened, run
 from tests.support import released
 from tests.support.days import roll

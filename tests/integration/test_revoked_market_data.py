@@ -7,9 +7,9 @@ import pytest
 
 from oms.client import FeedForbidden, FeedReader
 from oms.messages.link import ANSWER, FORBIDDEN, FollowTopic
-from oms.transport import keys, sockets
-from oms.transport.topics import ITCH
 from oms.wire import soupbin
+from oms.wire.transport import keys, sockets
+from oms.wire.transport.topics import ITCH
 from tests.integration.test_itch_gateway import Reader, trade
 from tests.support.admin_verbs import admin
 from tests.support.shared_venue import more_gateways

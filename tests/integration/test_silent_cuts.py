@@ -11,7 +11,7 @@ import pytest
 
 from oms import bounds
 from oms.admin.requests import NodeRequests
-from oms.chaos.relay import Way
+from oms.check.chaos.relay import Way
 from oms.client import FeedReader
 from oms.messages.link import GetStatus, Status
 from oms.messages.market_data import Trade

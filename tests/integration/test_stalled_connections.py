@@ -12,7 +12,7 @@ from contextlib import ExitStack, closing, contextmanager
 import pytest
 
 from oms.bounds import EVENT_BYTES
-from oms.chaos.relay import Relays, Way
+from oms.check.chaos.relay import Relays, Way
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_event
 from oms.messages.link import Records, ReplayEvents

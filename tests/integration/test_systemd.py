@@ -105,7 +105,9 @@ def kill_and_freeze(machine):
     )
     machine.until(lambda: active(machine) == UNITS, "every service")
     machine.until(lambda: is_well(machine), "a venue that is well again")
-    assert "oms/node/loop.py" in machine.call("journalctl -u quorate-node@n2 -p warning -o cat")
+    assert "oms/venue/node/loop.py" in machine.call(
+        "journalctl -u quorate-node@n2 -p warning -o cat"
+    )
     assert "gateways/process.py" in machine.call(f"journalctl -u {GATEWAY} -p warning -o cat")
 
 

@@ -18,7 +18,7 @@ from oms.datadir.programs import PROGRAMS
 from oms.messages import link, views
 from oms.messages.enums import CommandKind, EventKind, Phase
 from oms.messages.event_records import unpack_events
-from oms.timetable.timetable import Change
+from oms.venue.timetable.timetable import Change
 from tests.integration.test_day_roll import replay_from, wait
 from tests.support.crash_load import new_seed
 from tests.support.node_rig import TIMEOUT_S, node_venue

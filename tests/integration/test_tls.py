@@ -14,8 +14,8 @@ import pytest
 from oms.cli import up
 from oms.cli.replay import parse_target
 from oms.client import AsyncClient, Client, ClientError
-from oms.replay import runner
-from oms.replay.flow import build
+from oms.replay.sending import runner
+from oms.replay.sending.flow import build
 from tests.support.certificates import make_certificate
 from tests.support.fault_clients import CLIENTS, Person
 from tests.support.fix_engine import STRICT, Engine, fetched, settings

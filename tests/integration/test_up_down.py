@@ -20,9 +20,9 @@ from oms.client.blocking import Client
 from oms.client.orders import OrderState
 from oms.datadir.ports import free_ports
 from oms.datadir.processes import Processes
-from oms.history import damage_mark
-from oms.history.store import tables_of
 from oms.local.venue import LocalVenue, VenueError
+from oms.venue.history import damage_mark
+from oms.venue.history.store import tables_of
 from tests.support.fix_client import FixClient
 from tests.support.http_client import fetch
 from tests.support.oms_command import oms_here

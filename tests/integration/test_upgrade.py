@@ -13,7 +13,7 @@ import pytest
 
 from oms.client import Client
 from oms.datadir.folder import read_venue
-from oms.local.health_releases import PREVIOUS_RELEASE
+from oms.local.health.releases import PREVIOUS_RELEASE
 from oms.local.venue import LocalVenue
 from oms.messages.rule_versions import RULES_KNOWN, RULES_SERVED
 from oms.runtime.release import installed_version

@@ -24,13 +24,13 @@ import pytest
 
 from oms.gateways.api import steps
 from oms.gateways.api.storage.block_file import BLOCKS
-from oms.link.standby import BUSY_EVENTS
 from oms.messages.rule_versions import (
     RULES_CARRIED_REPORTS,
     RULES_FIX_DAYS,
     RULES_KNOWN,
     RULES_STATED_RESETS,
 )
+from oms.venue.link.standby import BUSY_EVENTS
 from tests.ledgers import api_ledgers as api
 from tests.ledgers.fix_engine import BEGIN_STRINGS
 from tests.ledgers.fix_ledger import FixLedger, ResetTime, Settings
@@ -301,11 +301,14 @@ def play(seed: int, rule_version: int = RULES_KNOWN, trace: TextIO | None = None
         BLOCKS.open_in(root, mock.Mock())  # All gateways share this file, so no kill may close it.
         stack.enter_context(venue.seams.in_place())
         stack.enter_context(mock.patch("oms.gateways.process.gc"))
-        stack.enter_context(mock.patch("oms.node.main.RaftLog", WatchedLog))
+        stack.enter_context(mock.patch("oms.venue.node.main.RaftLog", WatchedLog))
         begin_with_rules(stack.enter_context(pytest.MonkeyPatch.context()), rule_version)
-        for module in "oms.node.rule_floor", "oms.gateways.process":  # Older rules are served too.
+        for module in (
+            "oms.venue.node.rule_floor",
+            "oms.gateways.process",
+        ):  # Older rules are served too.
             stack.enter_context(mock.patch(f"{module}.RULES_SERVED", rule_version))
-        stack.enter_context(mock.patch("oms.link.standby.BUSY_EVENTS", BUSY_EVENTS))
+        stack.enter_context(mock.patch("oms.venue.link.standby.BUSY_EVENTS", BUSY_EVENTS))
         # A seed is reproducible only if the steps of the API do not depend on real time.
         clock = itertools.count(step=steps.STEP_S / 4).__next__
         stack.enter_context(mock.patch.multiple(steps, perf_counter=clock, thread_time=clock))

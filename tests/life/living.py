@@ -51,7 +51,7 @@ def live(root, seed, days, node_count=3, *, has_tiny_tables=False):
 def small_segments():
     """Formatting and restoring create segments too, and they run in this process."""
     with (
-        patch("oms.replication.journal_folder.FIRST_SEGMENT_BYTES", SEGMENT_BYTES),
+        patch("oms.venue.replication.journal_folder.FIRST_SEGMENT_BYTES", SEGMENT_BYTES),
         patch("oms.bounds.JOURNAL_SEGMENT_BYTES", SEGMENT_BYTES),
     ):
         yield

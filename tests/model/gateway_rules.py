@@ -1,6 +1,6 @@
 """The model's gateway: its window, what it pushes, and what an event does to it and its client.
 
-Called by `transitions.py`. The same rules as oms/link/window.py and oms/link/commands.py for
+Called by `transitions.py`. The same rules as oms/venue/link/window.py and oms/venue/link/commands.py for
 one session and without the bound of a window; a test walks both side by side.
 """
 

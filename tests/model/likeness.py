@@ -4,11 +4,11 @@ Called by `mirror.py`. Epochs, nonces and gateway ids are translated by the tabl
 keeps; whatever has no limit of its own counts as fresh.
 """
 
-from oms.link.window import Window as RealWindow
 from oms.messages.commands import AccountQuery, CancelOrder, Command, Login, Logout, NewOrder
 from oms.messages.enums import EventKind
 from oms.messages.event_records import Event
-from oms.reference.state import Session
+from oms.reference.state.state import Session
+from oms.venue.link.window import Window as RealWindow
 from tests.model.state import Copy, CopyKind, Engine, Item, Note, NoteKind, Pipe, Window
 from tests.support.link_venue import SESSION
 

@@ -1,6 +1,6 @@
 """The model's log: what applying one copy of a command does to the session, and its event.
 
-Called by `transitions.py`. The same rules as oms/reference/sessions.py, for one session; a test
+Called by `transitions.py`. The same rules as oms/reference/state/sessions.py, for one session; a test
 plays both against each other. A step that breaks a promise raises `Broken`.
 """
 

@@ -15,7 +15,7 @@ from oms.messages.commands import Command, GatewayLost, Login
 from oms.messages.event_records import unpack_events
 from oms.messages.packing import pack_batch
 from oms.reference.engine import Engine
-from oms.reference.state import Session
+from oms.reference.state.state import Session
 from tests.model.likeness import Likeness
 from tests.model.real_client import RealConnection
 from tests.model.real_gateway import RealGateway

@@ -11,11 +11,11 @@ import msgspec
 import pytest
 
 from oms.bounds import EVENT_BYTES
-from oms.link.event_order import EventOrder
-from oms.link.window import Courier
-from oms.reference import sessions
 from oms.reference.records import Head
-from oms.reference.state import Session, Venue
+from oms.reference.state import sessions
+from oms.reference.state.state import Session, Venue
+from oms.venue.link.event_order import EventOrder
+from oms.venue.link.window import Courier
 from tests.model.exactly_once import ORDERS, WITH_CANCEL
 from tests.model.state import Budget, Item, Rules
 from tests.model.walks import Walker
@@ -88,7 +88,7 @@ def _forget_the_way_to_a_new_leader(patch: pytest.MonkeyPatch) -> None:
 
 
 def _keep_old_limits(patch: pytest.MonkeyPatch) -> None:
-    patch.setattr("oms.link.window._replace", lambda command, **_changes: command)
+    patch.setattr("oms.venue.link.window._replace", lambda command, **_changes: command)
 
 
 def _skip_holes(patch: pytest.MonkeyPatch) -> None:

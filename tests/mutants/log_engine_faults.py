@@ -12,11 +12,12 @@ import msgspec
 
 from oms.messages import records
 from oms.messages.enums import CommandKind
-from oms.reference import mass_cancel, matcher, sessions
 from oms.reference.engine import Engine
-from oms.reference.order_events import Events
+from oms.reference.events.order_events import Events
 from oms.reference.records import Head, OrderRecord, read
-from oms.reference.state import Session, Venue
+from oms.reference.state import sessions
+from oms.reference.state.state import Session, Venue
+from oms.reference.trading import mass_cancel, matcher
 from tests.mutants.log_faults import LogFault, Patch
 from tests.simulation import parties
 

@@ -16,19 +16,19 @@ from oms.gateways.binary.session import Session as GatewaySession
 from oms.gateways.binary.session import State
 from oms.gateways.session_stream import Joiner, Ready
 from oms.gateways.tcp.actions import Action, Replay
-from oms.link.event_order import EventOrder
-from oms.link.window import Courier, LoggedIn
 from oms.messages import link
-from oms.node.egress import Egress
-from oms.node.event_file import EventFile
-from oms.node.event_log import EventLog
-from oms.node.feed import Feed
-from oms.node.reads import Reads
-from oms.node.replies import Asker
-from oms.node.snapshots import Snapshots, Taken
-from oms.plane.link import Window
-from oms.plane.log_constants import LEADER
-from oms.replication import (
+from oms.venue.link.event_order import EventOrder
+from oms.venue.link.window import Courier, LoggedIn
+from oms.venue.node.egress import Egress
+from oms.venue.node.events.event_file import EventFile
+from oms.venue.node.events.event_log import EventLog
+from oms.venue.node.recovery.snapshots import Snapshots, Taken
+from oms.venue.node.serving.reads import Reads
+from oms.venue.node.serving.replies import Asker
+from oms.venue.node.topics.feed import Feed
+from oms.venue.plane.link import Window
+from oms.venue.plane.log_constants import LEADER
+from oms.venue.replication import (
     journal,
     journal_archive,
     journal_recovery,
@@ -37,16 +37,16 @@ from oms.replication import (
     segment_maker,
     snapshot_file,
 )
-from oms.replication.agreement import take_entries
-from oms.replication.journal import DiskJournal
-from oms.replication.journal_writer import JournalWriter
-from oms.replication.members import Members
-from oms.replication.raft_core import OnFatal, RaftCore
-from oms.replication.raft_messages import AppendEntries, AppendReply
-from oms.replication.raft_rules import RaftRules
-from oms.replication.raft_transport import RankedNode
-from oms.replication.vote_file import COPY_OFFSETS, VoteFile, _Copy, _pack
-from oms.transport.sockets import Socket
+from oms.venue.replication.agreement import take_entries
+from oms.venue.replication.journal import DiskJournal
+from oms.venue.replication.journal_writer import JournalWriter
+from oms.venue.replication.members import Members
+from oms.venue.replication.raft_core import OnFatal, RaftCore
+from oms.venue.replication.raft_messages import AppendEntries, AppendReply
+from oms.venue.replication.raft_rules import RaftRules
+from oms.venue.replication.raft_transport import RankedNode
+from oms.venue.replication.vote_file import COPY_OFFSETS, VoteFile, _Copy, _pack
+from oms.wire.transport.sockets import Socket
 
 Patch = tuple[object, str, object]  # owner, attribute, what stands there
 

@@ -80,7 +80,7 @@ def plant(core: Path, changes: list[Change]) -> None:
 
 
 def plant_in_plane(plane: Path, changes: list[Change], first_number: int) -> None:
-    """The same for oms/plane, where a module includes the files that begin with its name."""
+    """The same for oms/venue/plane, where a module includes the files that begin with its name."""
     for number, change in enumerate(changes, first_number):
         path = plane / change.file
         put = _put_expression if change.within else _put_lines

@@ -15,7 +15,7 @@ import pytest
 
 from oms.config import SettingsError
 from oms.runtime import system
-from oms.transport.process_start import pin_to_core
+from oms.wire.transport.process_start import pin_to_core
 from tests.portability.pretending import SYSTEMS, pretend
 
 

@@ -8,7 +8,7 @@ from random import Random
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import Entitlement, KillScope, Protocol, SessionOption
-from oms.reference.state import Venue
+from oms.reference.state.state import Venue
 from tests.properties import risk
 from tests.properties.dice import I64_MAX
 

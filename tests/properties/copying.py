@@ -4,7 +4,7 @@ from msgspec.structs import replace
 
 from oms.messages import admin_commands as ac
 from oms.messages.enums import SessionOption, SessionSetting
-from oms.reference.state import Venue
+from oms.reference.state.state import Venue
 from tests.properties.generator import Generator, LinkGenerator
 from tests.properties.steps import Planned, Step
 

@@ -9,7 +9,7 @@ from random import Random
 from oms.messages.enums import Side
 from oms.reference.instrument import Instrument
 from oms.reference.order import Order
-from oms.reference.state import Venue
+from oms.reference.state.state import Venue
 from tests.properties import tick_tables, venues
 
 I64_MAX = (1 << 63) - 1

@@ -18,8 +18,8 @@ from oms.bounds import COMMAND_TTL_NS
 from oms.gateways.fix.logon import Shared
 from oms.gateways.fix.session import Session, State
 from oms.gateways.tcp.actions import Action, CheckPassword, Close, StartLogin
-from oms.link.window import LoggedIn
 from oms.messages.commands import Named, NewOrder, OrderCommand, ReplaceOrder
+from oms.venue.link.window import LoggedIn
 from oms.wire.fix import encode, parse
 from oms.wire.fix_values import is_decimal
 from tests.support.link_venue import NOW_NS, LinkVenue

@@ -16,7 +16,7 @@ from oms.messages import commands as c
 from oms.messages.enums import KillScope, Phase
 from oms.messages.records import RULES_KNOWN
 from oms.reference.order import Order
-from oms.reference.state import Venue
+from oms.reference.state.state import Venue
 from tests.properties import operations, orders, venues, wrong
 from tests.properties.acting import Acting
 from tests.properties.dice import I64_MIN, Dice

@@ -12,7 +12,7 @@ from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import DayLimit, OrdType, PostOnly, Side, TimeInForce, Trigger
 from oms.messages.links import link_policy
-from oms.reference.state import Venue
+from oms.reference.state.state import Venue
 from tests.properties import tick_tables, waiting, wrong
 from tests.properties.dice import I64_MAX, Dice
 

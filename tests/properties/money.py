@@ -11,7 +11,7 @@ from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import CommandKind, LaterKind
 from oms.reference.money import KeyedPosting
-from oms.reference.state import Venue
+from oms.reference.state.state import Venue
 from tests.properties import venues
 
 Sign = tuple[int, int, int, int]

@@ -14,7 +14,7 @@ from oms.messages import commands as c
 from oms.messages.enums import NameOption, Policy, Protocol, SessionOption, TimeInForce
 from oms.messages.rule_versions import RULES_CANCEL_KEYS, RULES_CARRIED_REPORTS, RULES_PENDING_IDS
 from oms.reference.order import Order
-from oms.reference.state import Venue
+from oms.reference.state.state import Venue
 from tests.properties.steps import Planned, Step
 
 NOBODY = {"session_id": 0, "conn_epoch": 0, "client_seq": 0, "not_after_ns": 0}

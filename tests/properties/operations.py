@@ -11,8 +11,9 @@ from oms.messages import commands as c
 from oms.messages.capacities import CAPACITIES, key_of
 from oms.messages.corporate_actions import price_unit
 from oms.messages.enums import Phase, SelfTrade, Table
-from oms.reference import growth, scale_admin
-from oms.reference.state import Venue
+from oms.reference.admin import scale_admin
+from oms.reference.image import growth
+from oms.reference.state.state import Venue
 from tests.properties import money, risk, tick_tables, venues
 from tests.properties.dice import I64_MAX, I64_MIN, U32_MAX, Dice
 

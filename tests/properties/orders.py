@@ -25,7 +25,7 @@ from oms.messages.reasons import RejectReason
 from oms.messages.rule_versions import RULES_UNCHANGED_FIELDS
 from oms.reference.instrument import Instrument
 from oms.reference.order import Order
-from oms.reference.state import Venue
+from oms.reference.state.state import Venue
 from tests.properties import pegging, waiting
 from tests.properties.dice import DEEP_TICKS, I64_MAX, I64_MIN, U32_MAX, Dice
 from tests.properties.operations import COLLECTING

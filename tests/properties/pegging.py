@@ -12,7 +12,7 @@ from oms.messages import commands as c
 from oms.messages.enums import OrdType, Side, TimeInForce
 from oms.reference.instrument import Instrument
 from oms.reference.order import PEG_TYPES, STOP_TYPES, Order
-from oms.reference.state import Venue
+from oms.reference.state.state import Venue
 
 ODD_FIELDS: dict[str, tuple[int, ...]] = {
     "peg_offset": (0, 1, -1, 37, PRICE_MAX, PRICE_MAX + 1, -PRICE_MAX - 1, -(1 << 31)),

@@ -11,7 +11,7 @@ import msgspec
 from oms.messages import admin_commands as ac
 from oms.messages.enums import RiskScope
 from oms.messages.limits.table import APPENDED
-from oms.reference.state import Venue
+from oms.reference.state.state import Venue
 from tests.properties import venues
 
 _Sign = tuple[int, int, int, int]

@@ -5,7 +5,7 @@ from msgspec.structs import replace
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import RiskField, RiskScope, Side
-from oms.reference import collateral
+from oms.reference.checks import collateral
 from tests.properties import orders
 from tests.properties.generator import LinkGenerator
 

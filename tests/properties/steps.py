@@ -12,7 +12,7 @@ import msgspec
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.packing import pack_batch
-from oms.reference.state import Venue
+from oms.reference.state.state import Venue
 from tests.scenarios.raw_commands import print_raw
 
 Signed = c.OrderCommand | ac.AdminCommand

@@ -11,10 +11,6 @@ from msgspec.structs import replace
 from oms._core.engine import Engine
 from oms.config import SettingsError
 from oms.gateways.api.names import Names
-from oms.history import names as history_names
-from oms.history.following import open_projector
-from oms.history.store import Store
-from oms.link.directory import DirectoryIndex
 from oms.messages import admin_commands as ac
 from oms.messages import directory_changes
 from oms.messages.admin_kinds import Changes, changing
@@ -23,7 +19,11 @@ from oms.messages.directory_parts import SETTINGS, RowSelection
 from oms.messages.enums import CredentialKind, LaterKind, Protocol
 from oms.messages.records import RULES_KNOWN
 from oms.messages.row_keys import RowKeys
-from oms.node.logins import Logins
+from oms.venue.history.store import Store
+from oms.venue.history.writing import names as history_names
+from oms.venue.history.writing.following import open_projector
+from oms.venue.link.directory import DirectoryIndex
+from oms.venue.node.serving.logins import Logins
 from tests.properties import venues
 from tests.properties.signing_venue import SigningVenue
 from tests.properties.test_history import random_log

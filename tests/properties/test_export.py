@@ -11,16 +11,16 @@ from typer.testing import CliRunner
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.cli.main import app
 from oms.config import SettingsError
-from oms.history.export import pieces, reading
-from oms.history.export.general import GeneralOrders
-from oms.history.log_files import numbered
-from oms.history.safe_text import date_text
-from oms.history.store import FILE, Store
 from oms.lab import Market
 from oms.messages.enums import CommandKind, Phase
 from oms.messages.record_fields import is_batch
 from oms.messages.records import BATCH_HEADER
 from oms.reference.engine import Engine
+from oms.venue.history.export import pieces, reading
+from oms.venue.history.export.general import GeneralOrders
+from oms.venue.history.log_files import numbered
+from oms.venue.history.safe_text import date_text
+from oms.venue.history.store import FILE, Store
 from tests.properties.generator import Generator
 from tests.properties.steps import pack
 from tests.support import lab_program

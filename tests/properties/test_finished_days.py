@@ -10,12 +10,13 @@ import pytest
 
 from oms.cli.report.itch import itch
 from oms.cli.report.lobster import lobster
-from oms.history import checks, reports
-from oms.history.completion import Completion
-from oms.history.following import open_projector, open_store
-from oms.history.store import FILE, Store
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase
+from oms.venue.history import checks
+from oms.venue.history.reading import reports
+from oms.venue.history.store import FILE, Store
+from oms.venue.history.writing.completion import Completion
+from oms.venue.history.writing.following import open_projector, open_store
 from tests.properties.client_flow import ClientFlow
 from tests.properties.test_history_gaps import update
 from tests.support.seeds import seed_of_this_run

@@ -11,12 +11,12 @@ import pytest
 
 from oms._core.engine import Engine as Core
 from oms.config import SettingsError
-from oms.history.checks import CHECKS, faults
-from oms.history.following import open_projector
-from oms.history.order_rows import e4
-from oms.history.store import Store
 from oms.messages.commands import Login, Logout
 from oms.reference.engine import Engine
+from oms.venue.history.checks import CHECKS, faults
+from oms.venue.history.store import Store
+from oms.venue.history.writing.following import open_projector
+from oms.venue.history.writing.order_rows import e4
 from tests.properties.generator import Generator
 from tests.properties.steps import pack
 from tests.support.seeds import seed_of_this_run

@@ -10,16 +10,16 @@ import pytest
 
 from oms.bounds import EVENT_BYTES
 from oms.config import SettingsError
-from oms.history import order_rows
-from oms.history import projector as projector_module
-from oms.history.checks import damaged
-from oms.history.following import open_projector
-from oms.history.links import add_functions
-from oms.history.store import Store
 from oms.messages import words
 from oms.messages.enums import EventFlag, Phase
 from oms.messages.event_records import unpack_events
 from oms.messages.records import RULES_KNOWN, RULES_OLDEST
+from oms.venue.history.checks import damaged
+from oms.venue.history.links import add_functions
+from oms.venue.history.store import Store
+from oms.venue.history.writing import order_rows
+from oms.venue.history.writing import projector as projector_module
+from oms.venue.history.writing.following import open_projector
 from perf import order_flow
 from tests.properties.client_flow import ClientFlow
 from tests.properties.generator import Generator

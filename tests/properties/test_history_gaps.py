@@ -8,10 +8,11 @@ import pytest
 
 from oms._core.engine import Engine
 from oms.errors import StorageError
-from oms.history import checks, reports
-from oms.history.following import follow, open_projector
-from oms.history.gaps import LogGapError
-from oms.history.store import Store
+from oms.venue.history import checks
+from oms.venue.history.gaps import LogGapError
+from oms.venue.history.reading import reports
+from oms.venue.history.store import Store
+from oms.venue.history.writing.following import follow, open_projector
 from tests.properties.generator import Generator
 from tests.properties.test_history import random_log
 from tests.support.seeds import seed_of_this_run

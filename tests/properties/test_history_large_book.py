@@ -6,9 +6,9 @@ from contextlib import closing
 import pytest
 
 from oms.errors import StorageError
-from oms.history import checks
-from oms.history.following import open_projector
-from oms.history.store import Store
+from oms.venue.history import checks
+from oms.venue.history.store import Store
+from oms.venue.history.writing.following import open_projector
 from tests.properties import test_history_gaps as gaps
 from tests.properties.client_flow import ClientFlow
 from tests.properties.test_history_fast_path import project

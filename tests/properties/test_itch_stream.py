@@ -16,7 +16,6 @@ from oms.client import Terms
 from oms.gateways.itch.days import Days as PublishedDays
 from oms.gateways.itch.link import PublisherLink
 from oms.gateways.process import SystemClock
-from oms.history.log_files import LogFile
 from oms.lab import Market
 from oms.messages.enums import EventKind, OrdType, Phase
 from oms.messages.event_dtype import EVENT_DTYPE
@@ -24,6 +23,7 @@ from oms.messages.event_records import unpack_auction, unpack_event
 from oms.messages.records import BATCH_HEADER, BATCH_MARKER, BATCH_VERSION
 from oms.reference.engine import Engine
 from oms.reference.order import CALL_TIMES
+from oms.venue.history.log_files import LogFile
 from oms.wire.itch_stream import ItchStream
 from oms.wire.soupbin import FrameSplitter
 from tests.properties.generator import Generator

@@ -7,10 +7,10 @@ import pytest
 from oms.config import InstrumentConfig, VenueConfig
 from oms.lab import Market
 from oms.lab.venue import Venue
-from oms.link.directory import DirectoryIndex
 from oms.messages.admin_commands import AdminCommand
 from oms.messages.records import RULES_KNOWN
 from oms.reference.engine import Engine
+from oms.venue.link.directory import DirectoryIndex
 from tests.properties import venues
 from tests.properties.generator import Generator
 from tests.properties.steps import fill_in, pack

@@ -16,15 +16,15 @@ import pytest
 from oms._core.engine import Engine as Core
 from oms.bounds import EVENT_BYTES
 from oms.config import SettingsError
-from oms.history.checks import CHECKS, faults
-from oms.history.following import open_projector
-from oms.history.reports import REPORTS, Selection, rows
-from oms.history.store import Store
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import EventKind, Liquidity, Side
 from oms.messages.event_records import unpack_event
 from oms.reference.engine import Engine as Oracle
+from oms.venue.history.checks import CHECKS, faults
+from oms.venue.history.reading.reports import REPORTS, Selection, rows
+from oms.venue.history.store import Store
+from oms.venue.history.writing.following import open_projector
 from tests.properties.generator import Generator
 from tests.properties.steps import pack
 from tests.support.seeds import seed_of_this_run

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from oms.history import reports
-from oms.history.foreign_orders import mark_stored_orders
-from oms.history.pages import Page
-from oms.history.store import Store
+from oms.venue.history.foreign_orders import mark_stored_orders
+from oms.venue.history.reading import reports
+from oms.venue.history.reading.pages import Page
+from oms.venue.history.store import Store
 from tests.properties.test_history_gaps import store_random_log
 from tests.support.seeds import seed_of_this_run
 

@@ -6,7 +6,7 @@ import sys
 import pytest
 
 from oms.messages.enums import OrdType, TimeInForce
-from oms.reference import risk
+from oms.reference.checks import risk
 from oms.reference.engine import Engine
 from tests.properties.compare import (
     COMMANDS_OF_ONE_VENUE,

@@ -8,9 +8,9 @@ from random import Random
 
 from oms.bounds import PRICE_MAX, TICK_ROWS_BEFORE_15_MAX, TICK_ROWS_SENT_MAX, TICK_TABLES_MAX
 from oms.messages import admin_commands as ac
-from oms.reference import ticks
+from oms.reference.checks import ticks
 from oms.reference.instrument import Instrument
-from oms.reference.state import Venue
+from oms.reference.state.state import Venue
 
 TICKS = (1, 5, 10, 25, 100, 100, 250, 2500)
 BAD_SHARE = 0.1  # of the rows that are sent

@@ -10,10 +10,10 @@ import msgspec
 from oms.bounds import PRICE_MAX, TRAIL_RATIO_BASE, TRAIL_RATIO_ONE
 from oms.messages import commands as c
 from oms.messages.enums import OrdType, Side, TimeInForce, Trigger
+from oms.reference.checks.stop_terms import waits_for_rise
 from oms.reference.instrument import Instrument
 from oms.reference.order import Order
-from oms.reference.state import Venue
-from oms.reference.stop_terms import waits_for_rise
+from oms.reference.state.state import Venue
 from tests.properties import tick_tables
 
 STOP_SHARE = 0.12

@@ -10,7 +10,7 @@ from oms.messages import commands as c
 from oms.messages.enums import LaterKind
 from oms.messages.packing import pack_batch
 from oms.reference.records import NAMED_KINDS
-from oms.reference.state import Venue
+from oms.reference.state.state import Venue
 from tests.properties import pegging, waiting
 from tests.properties.dice import I64_MAX, I64_MIN, U32_MAX, Dice
 from tests.properties.orders import PRICES

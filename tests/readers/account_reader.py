@@ -4,7 +4,7 @@ import msgspec
 
 from oms.messages.enums import OrdType, Side
 from oms.messages.link import FollowAccount
-from oms.node.account_feed import AccountFeed
+from oms.venue.node.serving.account_feed import AccountFeed
 from tests.readers.truth import WITHOUT_LIMIT, agree
 from tests.support.account_copy import AccountCopy, without_zeros
 

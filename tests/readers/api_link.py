@@ -6,7 +6,7 @@ import msgspec
 
 from oms.lab.venue import NODE_ID, Member
 from oms.messages.enums import EventKind
-from oms.transport.keys import Role
+from oms.wire.transport.keys import Role
 from tests.scenarios.world import NOT_AFTER_NS
 
 

@@ -5,7 +5,7 @@ import re
 from fractions import Fraction
 from urllib.parse import urlencode
 
-from oms.gateways.api.text import write_decimal
+from oms.gateways.api.schema.text import write_decimal
 from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.dialects.binance.stream import BinanceConnection
 from oms.messages.commands import MassCancel, NewLink, NewOrder, ReplaceOrder

@@ -13,16 +13,16 @@ from unittest import mock
 
 import msgspec
 
-from oms.gateways.api import balance_changes, past_days
+from oms.gateways.api.auth.key_guard import KeyGuard
+from oms.gateways.api.auth.limits import Limits
 from oms.gateways.api.calls import HttpRequest, Shared
-from oms.gateways.api.key_guard import KeyGuard
-from oms.gateways.api.limits import Limits
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.routes import ROUTES
-from oms.gateways.api.stream import Streams
+from oms.gateways.api.handlers.routes import ROUTES
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.stored import balance_changes, past_days
+from oms.gateways.api.streams.stream import Streams
 from oms.gateways.dialects import connection
 from oms.gateways.dialects.endpoint import ANYBODY, DialectEndpoint
-from oms.link.cutoff import Cutoff
+from oms.venue.link.cutoff import Cutoff
 from tests.readers.truth import Disagreement
 
 RATES = dict.fromkeys(("orders", "cancels", "reads"), 1_000_000)

@@ -9,7 +9,7 @@ from collections import Counter
 from fractions import Fraction
 from typing import NamedTuple
 
-from oms.gateways.api.text import write_decimal
+from oms.gateways.api.schema.text import write_decimal
 from oms.messages.commands import CancelOrder, MassCancel, NewLink
 from oms.messages.enums import EventKind, OrdType, Side
 from oms.messages.reasons import RestatedReason

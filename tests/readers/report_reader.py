@@ -4,10 +4,11 @@ from collections import Counter
 from contextlib import closing
 from fractions import Fraction
 
-from oms.history import checks, reports
-from oms.history.following import open_projector
-from oms.history.store import Store
 from oms.messages.enums import TimeInForce
+from oms.venue.history import checks
+from oms.venue.history.reading import reports
+from oms.venue.history.store import Store
+from oms.venue.history.writing.following import open_projector
 from tests.readers.truth import agree
 from tests.scenarios import world
 

@@ -9,15 +9,17 @@ from types import SimpleNamespace
 
 import msgspec
 
-from oms.gateways.api import contract, link_members, links, markets
-from oms.gateways.api.bars import statistics
+from oms.gateways.api import markets
+from oms.gateways.api.auth.logins import Login
 from oms.gateways.api.calls import Call, NoParameters, RequestParts, carry_out
-from oms.gateways.api.logins import Login
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.routes import ROUTES
-from oms.gateways.api.text import write_decimal, write_time
+from oms.gateways.api.entry import link_members
+from oms.gateways.api.handlers import links
+from oms.gateways.api.handlers.bars import statistics
+from oms.gateways.api.handlers.routes import ROUTES
+from oms.gateways.api.schema import contract
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.schema.text import write_decimal, write_time
 from oms.gateways.api.venue import Venue
-from oms.link.directory import DirectoryIndex
 from oms.messages import commands as c
 from oms.messages import words
 from oms.messages.enums import DayLimit, OrdType, Phase, TimeInForce, Trigger
@@ -25,6 +27,7 @@ from oms.messages.links import Membership
 from oms.messages.terms import TERMS, Unit
 from oms.messages.trails import percent_of
 from oms.runtime.process_log import Log
+from oms.venue.link.directory import DirectoryIndex
 from tests.readers import own_terms
 from tests.readers.api_link import MemoryLink
 from tests.readers.bot_gateway import DatabaseBehind, lacks_split

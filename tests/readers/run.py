@@ -7,8 +7,8 @@ from contextlib import ExitStack, closing, suppress
 from pathlib import Path
 from typing import NamedTuple
 
-from oms.gateways.api.recovery import RETRY_S
-from oms.history.store import Store
+from oms.gateways.api.stored.recovery import RETRY_S
+from oms.venue.history.store import Store
 from tests.readers import report_reader, restarts, why_reader
 from tests.readers.account_reader import AccountReader
 from tests.readers.alpaca_market import AlpacaMarket

@@ -6,12 +6,12 @@ Called by `run.py`. The venue is the one of the scenarios, under the newest rule
 from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.lab.events import Events
 from oms.lab.venue import Venue
-from oms.link.directory import DirectoryIndex
 from oms.messages.admin_commands import AdminCancelOrder
 from oms.messages.commands import Act, Login
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_events
 from oms.messages.records import RULES_KNOWN
+from oms.venue.link.directory import DirectoryIndex
 from tests.scenarios import world
 from tests.scenarios.language import Numbering, parse
 

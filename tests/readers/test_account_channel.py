@@ -7,8 +7,8 @@ from unittest.mock import Mock, patch
 import msgspec
 import pytest
 
-from oms.gateways.api.state_channels import StateChannels
-from oms.gateways.api.turns import Pacing
+from oms.gateways.api.streams.state_channels import StateChannels
+from oms.gateways.api.streams.turns import Pacing
 from tests.readers.generator import Generator
 from tests.readers.rest_reader import Gateway
 from tests.readers.run import STEPS, Readers

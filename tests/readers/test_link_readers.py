@@ -6,14 +6,15 @@ import pytest
 
 from oms.bounds import EVENT_BYTES
 from oms.cli.log.event_lines import WORDS, LogNames, event_line, text_line
-from oms.history import checks, reports
-from oms.history.following import follow, open_projector
-from oms.history.store import Store
 from oms.lab import Market
 from oms.lab.feed import Feed
 from oms.lab.why.explain import explain
 from oms.lab.why.log import KeptLog
 from oms.messages.record_fields import batch_commands
+from oms.venue.history import checks
+from oms.venue.history.reading import reports
+from oms.venue.history.store import Store
+from oms.venue.history.writing.following import follow, open_projector
 from tests.readers.report_reader import ALL_DAYS, rows_of
 from tests.readers.stage import OPENING, Stage
 

@@ -6,8 +6,8 @@ import pytest
 from oms.bounds import EVENT_BYTES
 from oms.client.book import OrderTable
 from oms.gateways.api import describe
-from oms.gateways.api.order_states import OrderStates
-from oms.gateways.api.reader import EventReader
+from oms.gateways.api.nodes.reader import EventReader
+from oms.gateways.api.orders.order_states import OrderStates
 from oms.gateways.dialects.alpaca import market_feed
 from oms.gateways.dialects.alpaca.trade_updates import TradeUpdates
 from oms.gateways.dialects.binance.depth import DepthUpdates
@@ -16,12 +16,12 @@ from oms.gateways.dialects.endpoint import DialectEndpoint
 from oms.gateways.fix import executions
 from oms.gateways.grpc import messages
 from oms.gateways.itch.days import Days
-from oms.history import projector
-from oms.history.order_rows import OrderRows
 from oms.lab import feed
 from oms.lab.why.explain import Why
 from oms.messages.enums import EventKind
-from oms.node import account_feed
+from oms.venue.history.writing import projector
+from oms.venue.history.writing.order_rows import OrderRows
+from oms.venue.node.serving import account_feed
 from tests.readers.minimize import minimize
 from tests.readers.run import play_lines
 from tests.readers.test_findings import THREE_DAYS

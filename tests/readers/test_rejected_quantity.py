@@ -2,7 +2,8 @@
 
 import pytest
 
-from oms.history import checks, reports
+from oms.venue.history import checks
+from oms.venue.history.reading import reports
 from tests.readers.report_reader import ALL_DAYS, rows_of
 from tests.readers.test_link_readers import log_lines, stage, tables, why
 

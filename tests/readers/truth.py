@@ -26,7 +26,7 @@ from oms.messages.links import Membership, membership_at
 from oms.messages.reasons import CancelReason, RestatedReason
 from oms.messages.trails import percent_of
 from oms.reference import engine as reference
-from oms.reference import stop_terms
+from oms.reference.checks import stop_terms
 
 WITHOUT_LIMIT = {OrdType.MARKET, OrdType.STOP, OrdType.TRAILING_STOP}
 FOR_AUCTIONS = {TimeInForce.AT_THE_OPEN, TimeInForce.AT_THE_CLOSE}

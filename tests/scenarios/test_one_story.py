@@ -12,20 +12,21 @@ import pytest
 from oms._core.engine import Engine
 from oms.bounds import EVENT_BYTES
 from oms.cli.log.event_lines import LogNames, event_line
-from oms.gateways.api import contract, describe
+from oms.gateways.api import describe
 from oms.gateways.api.names import Names
-from oms.gateways.api.order_states import OrderStates
+from oms.gateways.api.orders.order_states import OrderStates
+from oms.gateways.api.schema import contract
 from oms.gateways.fix.reports import Reporter
 from oms.gateways.grpc.messages import to_message
-from oms.history.order_rows import Kinds, OrderRow, OrderRows, bust
-from oms.history.splits import Ratio
-from oms.history.standings import standing_of
-from oms.link.directory import DirectoryIndex
 from oms.messages import words
 from oms.messages.enums import EventFlag, EventKind, FixVersion
 from oms.messages.event_records import Event, names_at, unpack_event
 from oms.messages.order import ENTERS, REFUSALS, Happened, happened
 from oms.messages.reasons import RestatedReason
+from oms.venue.history.splits import Ratio
+from oms.venue.history.standings import standing_of
+from oms.venue.history.writing.order_rows import Kinds, OrderRow, OrderRows, bust
+from oms.venue.link.directory import DirectoryIndex
 from tests.scenarios.play import SCENARIOS, Player
 
 

@@ -11,9 +11,9 @@ from collections import defaultdict
 from collections.abc import Mapping
 from pathlib import Path
 
-from oms.node.event_file import ARCHIVE, EVENTS
-from oms.replication.journal_archive import SEGMENTS
-from oms.replication.packed_file import PACKED, read_file
+from oms.venue.node.events.event_file import ARCHIVE, EVENTS
+from oms.venue.replication.journal_archive import SEGMENTS
+from oms.venue.replication.packed_file import PACKED, read_file
 from tests.simulation.parties import NodeProcess
 from tests.simulation.world import World
 

@@ -7,8 +7,8 @@ import asyncio
 import random
 from typing import Final, NamedTuple
 
-from oms.link.commands import VenueLink
 from oms.messages import link, views
+from oms.venue.link.commands import VenueLink
 
 PAUSE_S: Final = 0.02  # The mean time between the reads of a burst.
 BURST_READS: Final = 12

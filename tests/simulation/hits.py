@@ -5,7 +5,7 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Protocol
 
-from oms.replication.port import ReplicatedLog
+from oms.venue.replication.port import ReplicatedLog
 from tests.simulation.member import Member
 from tests.simulation.node_clients import Administrator
 from tests.simulation.parties import GatewayProcess

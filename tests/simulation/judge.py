@@ -19,13 +19,13 @@ from oms.bounds import EVENT_BYTES
 from oms.check.link_rules import LinkRules
 from oms.check.verdict import Verdict
 from oms.client import orders as o
-from oms.link.directory import DirectoryIndex
 from oms.messages import link
 from oms.messages.enums import EventKind, Protocol
 from oms.messages.event_records import unpack_event
 from oms.messages.history import ouch_session
 from oms.reference.engine import Engine
 from oms.testvenue.robots.auditor import is_conserved
+from oms.venue.link.directory import DirectoryIndex
 from oms.wire.outbound import SOUP_HEADER_BYTES, encode_packet
 from tests.simulation.agreement import Agreement
 from tests.simulation.archives import Archives

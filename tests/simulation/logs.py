@@ -16,10 +16,10 @@ from random import Random
 from typing import Final, TextIO
 
 from oms.messages.link import Replaced
-from oms.replication import snapshot_file
-from oms.replication.journal import DiskJournal
-from oms.replication.port import SnapshotOffer
-from oms.replication.raft_log import RaftLog
+from oms.venue.replication import snapshot_file
+from oms.venue.replication.journal import DiskJournal
+from oms.venue.replication.port import SnapshotOffer
+from oms.venue.replication.raft_log import RaftLog
 from tests.simulation import faults, real_hosts
 from tests.simulation.agreement import Agreement
 from tests.simulation.cluster import Cluster

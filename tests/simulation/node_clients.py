@@ -24,7 +24,7 @@ from oms.messages.commands import Login
 from oms.messages.enums import EventKind, Phase, Table
 from oms.messages.event_records import unpack_event
 from oms.messages.link import ANSWER
-from oms.transport.sockets import NOW
+from oms.wire.transport.sockets import NOW
 from tests.simulation.seams import Seams
 from tests.simulation.traders import Tape
 from tests.simulation.world import MS, SECOND, WALL_NS, Process

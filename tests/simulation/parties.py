@@ -1,6 +1,6 @@
 """The processes of the venue and its clients: the product's own code, on the simulation's seams.
 
-A node is `oms.node.main.Node` with its `Loop`, turned by virtual time; a gateway is
+A node is `oms.venue.node.main.Node` with its `Loop`, turned by virtual time; a gateway is
 `oms.gateways.binary.main.Gateway` on a virtual asyncio loop; a client is
 `oms.client.aio.AsyncClient` with a tape, and a trader that uses it.
 """
@@ -15,12 +15,12 @@ import msgspec
 
 from oms.config import GatewaySettings, NodeSettings, SettingsError, load
 from oms.gateways.binary.main import Gateway
-from oms.node.clock import Clock
-from oms.node.engine import make_engine
-from oms.node.loop import Loop
-from oms.node.main import Node
-from oms.replication.raft_log import RaftLog
 from oms.runtime.process_log import Log
+from oms.venue.node.clocks.clock import Clock
+from oms.venue.node.engine import make_engine
+from oms.venue.node.loop import Loop
+from oms.venue.node.main import Node
+from oms.venue.replication.raft_log import RaftLog
 from tests.simulation.event_loop import VirtualLoop
 from tests.simulation.gateway_reads import GatewayRead, read_forever
 from tests.simulation.member import Committed, Member, SaidLog
@@ -94,7 +94,7 @@ class NodeProcess(Member):
         self.on_emptied(self.name)
 
     def begin(self) -> None:
-        """Settings, objects, loop, as `oms.node.main` does."""
+        """Settings, objects, loop, as `oms.venue.node.main` does."""
         self.revive()
         self.is_stopping = False
         self.on_start(self.name)

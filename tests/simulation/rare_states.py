@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 from random import Random
 from typing import Final, TypeVar
 
-from oms.replication.packed_file import PACKED
+from oms.venue.replication.packed_file import PACKED
 from tests.simulation import ambushes, real_hosts, troubles
 from tests.simulation.hits import Venue, cut_apart, start_later
 from tests.simulation.member import Member

@@ -7,8 +7,8 @@ import itertools
 from random import Random
 from typing import Final
 
-from oms.replication.errors import JournalDamagedError
-from oms.replication.vote_file import read_vote
+from oms.venue.replication.errors import JournalDamagedError
+from oms.venue.replication.vote_file import read_vote
 from tests.simulation.hits import Venue, pause_ns, some_node, start_later, tolerated
 from tests.simulation.member import Member
 from tests.simulation.world import MS

@@ -23,35 +23,35 @@ import zmq
 
 import oms.admin.genesis
 import oms.gateways.process
-import oms.link.pace
-import oms.link.sockets
-import oms.link.standby
 import oms.local.new_venue
 import oms.local.process_folders
-import oms.node.event_log
-import oms.node.main
-import oms.node.polling
-import oms.node.previous_day
-import oms.node.replica
-import oms.node.snapshots
-import oms.node.state_copy
-import oms.node.trading_days
-import oms.replication.journal
-import oms.replication.journal_writer
-import oms.replication.raft_sockets
-import oms.replication.segment_maker
 import oms.runtime.system
-import oms.transport.sockets
+import oms.venue.link.pace
+import oms.venue.link.sockets
+import oms.venue.link.standby
+import oms.venue.node.events.event_log
+import oms.venue.node.events.previous_day
+import oms.venue.node.main
+import oms.venue.node.polling
+import oms.venue.node.recovery.snapshots
+import oms.venue.node.recovery.state_copy
+import oms.venue.node.replica
+import oms.venue.node.trading_days
+import oms.venue.replication.journal
+import oms.venue.replication.journal_writer
+import oms.venue.replication.raft_sockets
+import oms.venue.replication.segment_maker
+import oms.wire.transport.sockets
 from oms import bounds
-from oms.node.old_days import OldDays
-from oms.plane.histogram import Histogram
-from oms.replication.errors import NO_SPACE
-from oms.replication.journal import DiskJournal
-from oms.replication.journal_index import SegmentIndex
-from oms.replication.packed_file import PACKED
-from oms.replication.segment_maker import SegmentMaker, remove_unfinished
 from oms.runtime.process_log import Log
-from oms.transport.sockets import READABLE, WRITABLE
+from oms.venue.node.events.old_days import OldDays
+from oms.venue.plane.histogram import Histogram
+from oms.venue.replication.errors import NO_SPACE
+from oms.venue.replication.journal import DiskJournal
+from oms.venue.replication.journal_index import SegmentIndex
+from oms.venue.replication.packed_file import PACKED
+from oms.venue.replication.segment_maker import SegmentMaker, remove_unfinished
+from oms.wire.transport.sockets import READABLE, WRITABLE
 from tests.simulation.disk import AnyCall, Disk
 from tests.simulation.network import Network
 from tests.simulation.sync_thread import SimulatedSyncThread
@@ -272,7 +272,7 @@ class SteppedOldDays(OldDays):
                 seams.on_old_days_step.remove(strike)
 
 
-class Indexing(oms.node.previous_day._Indexing):
+class Indexing(oms.venue.node.events.previous_day._Indexing):
     """Leaves its file to the simulated disk, which closes it when the process ends."""
 
     def __del__(self) -> None:
@@ -375,9 +375,9 @@ class Seams:
         yield self._forbid(threading.Thread, "start", "a real thread")
         yield self._forbid(_thread, "start_new_thread", "a real thread")
         yield self._forbid(time, "sleep", "a real sleep")
-        yield self._forbid(oms.node.state_copy, "CopiedBeside", "a forked process")
+        yield self._forbid(oms.venue.node.recovery.state_copy, "CopiedBeside", "a forked process")
         for name, maker in self.fabric.makers().items():
-            yield oms.transport.sockets, name, maker
+            yield oms.wire.transport.sockets, name, maker
         for name, call in self.disk.makers().items():
             yield os, name, call
         yield Path, "open", _method(cast("AnyCall", self.disk.open_file))
@@ -386,19 +386,23 @@ class Seams:
         yield os, "getpid", lambda: 1
         yield random, "_urandom", self.urandom
         yield hashlib, "scrypt", cheap_hash
-        yield oms.node.polling, "Poller", Poller
-        yield oms.node.main, "Wakeup", Wakeup
-        yield oms.node.main, "SYNCS", Histogram()  # All nodes would share the journal's.
-        yield oms.replication.journal, "SegmentMaker", Maker
-        yield oms.replication.journal_writer, "SyncThread", SimulatedSyncThread
-        yield oms.node.trading_days, "OldDays", SteppedOldDays
-        yield oms.node.previous_day, "_Indexing", Indexing
-        yield oms.replication.raft_sockets, "socket", self.tcp
+        yield oms.venue.node.polling, "Poller", Poller
+        yield oms.venue.node.main, "Wakeup", Wakeup
+        yield oms.venue.node.main, "SYNCS", Histogram()  # All nodes would share the journal's.
+        yield oms.venue.replication.journal, "SegmentMaker", Maker
+        yield oms.venue.replication.journal_writer, "SyncThread", SimulatedSyncThread
+        yield oms.venue.node.trading_days, "OldDays", SteppedOldDays
+        yield oms.venue.node.events.previous_day, "_Indexing", Indexing
+        yield oms.venue.replication.raft_sockets, "socket", self.tcp
         threads = SimpleNamespace(Thread=Thread)
         clock = SimpleNamespace(monotonic_ns=self.world.monotonic_ns, time_ns=self.world.wall_ns)
-        yield oms.node.snapshots, "threading", threads
-        yield oms.node.snapshots, "time", clock
-        yield oms.node.snapshots, "GROWTH_BYTES_PER_EVENT", 0  # A fork cannot be simulated.
+        yield oms.venue.node.recovery.snapshots, "threading", threads
+        yield oms.venue.node.recovery.snapshots, "time", clock
+        yield (
+            oms.venue.node.recovery.snapshots,
+            "GROWTH_BYTES_PER_EVENT",
+            0,
+        )  # A fork cannot be simulated.
         yield oms.local.new_venue, "time", clock
         yield (
             oms.local.new_venue,
@@ -410,17 +414,21 @@ class Seams:
         yield oms.gateways.process, "SystemClock", lambda: GatewayClock(self.world)
         yield oms.gateways.process, "MetricsServer", mock.Mock()  # nobody looks at it
         flags = {"EVENTS": zmq.EVENTS, "POLLOUT": zmq.POLLOUT}
-        yield oms.link.sockets, "zmq", SimpleNamespace(Context=NoContext, Again=zmq.Again, **flags)
         yield (
-            oms.replication.segment_maker,
+            oms.venue.link.sockets,
+            "zmq",
+            SimpleNamespace(Context=NoContext, Again=zmq.Again, **flags),
+        )
+        yield (
+            oms.venue.replication.segment_maker,
             "threading",
             (SimpleNamespace(Thread=Silent, Event=threading.Event, Condition=threading.Condition)),
         )
         yield oms.runtime.system, "reserve_blocks", self.disk.reserve_blocks
-        yield oms.node.event_log, "EVENTS_AHEAD_BYTES", _EVENTS_AHEAD_BYTES
-        yield oms.link.pace, "ALERT_NS", 200 * MS
-        yield oms.link.standby, "PERIOD_NS", 300 * MS
-        yield oms.link.standby, "BUSY_EVENTS", 5
+        yield oms.venue.node.events.event_log, "EVENTS_AHEAD_BYTES", _EVENTS_AHEAD_BYTES
+        yield oms.venue.link.pace, "ALERT_NS", 200 * MS
+        yield oms.venue.link.standby, "PERIOD_NS", 300 * MS
+        yield oms.venue.link.standby, "BUSY_EVENTS", 5
         yield bounds, "SNAPSHOT_CHUNK_BYTES", 4 << 10
 
 

@@ -1,6 +1,6 @@
 """Drives a log without a node in the way that a node's loop does, including the steady state."""
 
-from oms.replication.raft_rules import STALL_S
+from oms.venue.replication.raft_rules import STALL_S
 
 
 class SteadyTurns:

@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 
-from oms.plane.log_constants import KIND_ENTRY, RECORD_HEAD, RECORD_MARKER
+from oms.venue.plane.log_constants import KIND_ENTRY, RECORD_HEAD, RECORD_MARKER
 
 
 class SyncedEntries:

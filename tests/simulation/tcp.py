@@ -10,7 +10,7 @@ import socket as real
 from collections import deque
 from typing import Final
 
-from oms.replication.raft_log import RaftLog
+from oms.venue.replication.raft_log import RaftLog
 from tests.simulation.network import End, Item, Network
 from tests.simulation.world import SECOND, Process
 

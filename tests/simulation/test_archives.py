@@ -8,8 +8,8 @@ from typing import cast
 
 import pytest
 
-from oms.replication.packed_file import PACKED, PIECE_BYTES, read_file
 from oms.runtime.process_log import Log
+from oms.venue.replication.packed_file import PACKED, PIECE_BYTES, read_file
 from tests.simulation.disk import Order
 from tests.simulation.faults import Fault
 from tests.simulation.many import Runner

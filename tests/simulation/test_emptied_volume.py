@@ -2,7 +2,7 @@
 
 import pytest
 
-from oms.replication.journal import DiskJournal
+from oms.venue.replication.journal import DiskJournal
 from tests.simulation.faults import Fault
 from tests.simulation.simulation import play
 from tests.simulation.world import SECOND

@@ -1,7 +1,7 @@
 """The simulation finds a gateway that trusts a node's last status instead of its response."""
 
-from oms.link.asker import Asker
-from oms.link.freshness import Freshness
+from oms.venue.link.asker import Asker
+from oms.venue.link.freshness import Freshness
 from tests.simulation.faults import Fault
 from tests.simulation.simulation import play
 from tests.simulation.world import SECOND

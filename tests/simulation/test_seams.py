@@ -11,8 +11,8 @@ from unittest import mock
 import pytest
 
 from oms.bounds import SNAPSHOT_COPY_BYTES_MAX
-from oms.node.state_copy import copy_state
-from oms.transport import names
+from oms.venue.node.recovery.state_copy import copy_state
+from oms.wire.transport import names
 from tests.simulation.seams import Seams
 from tests.simulation.world import World
 

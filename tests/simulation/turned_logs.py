@@ -1,6 +1,6 @@
 """Replicated logs that a test turns itself, on the simulation's clock, network and disks.
 
-For the tests of oms.replication that look at one thing closely. A node can be killed at once (its
+For the tests of oms.venue.replication that look at one thing closely. A node can be killed at once (its
 files stay as a killed process leaves them) and restarted; every entry handed out is kept, by node.
 A node's state is the list of what it was handed: its snapshots hold that list, and a node that
 installed one starts itself anew from it, as a real one does. What a log raises, its test sees.
@@ -10,10 +10,10 @@ import contextlib
 
 import msgspec
 
-from oms.replication import snapshot_file
-from oms.replication.journal import DiskJournal
-from oms.replication.port import SnapshotOffer
-from oms.replication.raft_log import RaftLog
+from oms.venue.replication import snapshot_file
+from oms.venue.replication.journal import DiskJournal
+from oms.venue.replication.port import SnapshotOffer
+from oms.venue.replication.raft_log import RaftLog
 from tests.simulation.seams import Seams
 from tests.simulation.steady_turns import SteadyTurns
 from tests.simulation.world import MS, NEVER, SECOND, Process, World

@@ -6,22 +6,22 @@ import msgspec
 
 from oms import bounds
 from oms.admin.samples import demo_config
-from oms.backup.checking import verify
-from oms.backup.copying import Agreed, copy_venue
-from oms.backup.followed import time_of_batch
-from oms.backup.kept import FILE, GENERATIONS, NODE, SETTINGS, VENUE
-from oms.backup.node_restore import RestoreOptions
-from oms.backup.opening import open_backup
 from oms.datadir.folder import to_toml
 from oms.lab.made_up_past import format_with_past
+from oms.local.backup.checking import verify
+from oms.local.backup.copying import Agreed, copy_venue
+from oms.local.backup.followed import time_of_batch
+from oms.local.backup.kept import FILE, GENERATIONS, NODE, SETTINGS, VENUE
+from oms.local.backup.node_restore import RestoreOptions
+from oms.local.backup.opening import open_backup
 from oms.messages.enums import LaterKind
-from oms.node import snapshot_shelf
-from oms.node.engine import make_engine
-from oms.node.log_replay import LogReplay
-from oms.node.snapshot_shelf import NodeFolder
-from oms.replication import journal_folder
-from oms.replication.journal import DiskJournal
-from oms.replication.journal_reader import JournalReader, no_progress
+from oms.venue.node.engine import make_engine
+from oms.venue.node.recovery import snapshot_shelf
+from oms.venue.node.recovery.log_replay import LogReplay
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder
+from oms.venue.replication import journal_folder
+from oms.venue.replication.journal import DiskJournal
+from oms.venue.replication.journal_reader import JournalReader, no_progress
 
 SEGMENT_BYTES = 1 << 15
 FORMAT_1_FIELDS = 9

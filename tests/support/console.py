@@ -7,7 +7,7 @@ import asyncio
 import json
 import time
 
-from oms.history.store import FILE
+from oms.venue.history.store import FILE
 from tests.unit.gateways.administered_api import PASSWORD, play_administered
 from tests.unit.gateways.traded_market import TradedMarket
 

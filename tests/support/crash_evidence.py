@@ -15,17 +15,17 @@ from typing import Final
 from oms._core.engine import Engine as CoreEngine
 from oms.bounds import EVENT_BYTES
 from oms.config import VenueConfig
-from oms.link.directory import DirectoryIndex
 from oms.local.venue import LocalVenue
 from oms.messages import link, views
 from oms.messages.enums import Protocol
 from oms.messages.event_records import unpack_event, unpack_events
-from oms.node.engine import Engine
-from oms.node.event_file import ARCHIVE, EVENTS, AllEvents
 from oms.reference.engine import Engine as ReferenceEngine
-from oms.replication import snapshot_file
-from oms.replication.journal_reader import JournalReader
 from oms.testvenue.robots.auditor import Auditor
+from oms.venue.link.directory import DirectoryIndex
+from oms.venue.node.engine import Engine
+from oms.venue.node.events.event_file import ARCHIVE, EVENTS, AllEvents
+from oms.venue.replication import snapshot_file
+from oms.venue.replication.journal_reader import JournalReader
 from oms.wire import soupbin
 from oms.wire.outbound import SOUP_HEADER_BYTES, encode_packet
 from tests.support.crash_load import POLL_S, Load, TapedClient

@@ -19,7 +19,7 @@ from urllib.parse import urlencode
 import grpc
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from oms.gateways.api.identity import signed_text
+from oms.gateways.api.auth.identity import signed_text
 from oms.grpc import quorate_pb2 as pb
 from oms.grpc.quorate_pb2_grpc import QuorateStub
 from oms.wire import ouch, soupbin

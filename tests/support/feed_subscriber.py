@@ -7,7 +7,7 @@ import time
 import msgspec
 import zmq
 
-from oms.node.feed_watch import IS_STARTING
+from oms.venue.node.serving.feed_watch import IS_STARTING
 
 REPLAY_TOPIC, FOLLOW_TOPIC, FOLLOW_ACCOUNT = 5, 14, 40
 WAIT_MS = 60_000

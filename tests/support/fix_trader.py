@@ -5,7 +5,7 @@ A `ServedVenue` reads it as it reads its lines; what it writes and hears can be 
 
 import asyncio
 
-from oms.chaos.fix_session import FixSession, Message
+from oms.check.chaos.fix_session import FixSession, Message
 from oms.check.fix_recorder import FixRecorder
 from oms.wire.fix import Field
 from tests.support.link_venue import NOW_NS

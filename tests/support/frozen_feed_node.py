@@ -2,8 +2,8 @@
 
 import runpy
 
-from oms.node.feed_watch import FeedWatch
+from oms.venue.node.serving.feed_watch import FeedWatch
 
 if __name__ == "__main__":
     FeedWatch.refusal = lambda *_, **__: ""
-    runpy.run_module("oms.chaos.fault_node", run_name="__main__")
+    runpy.run_module("oms.check.chaos.fault_node", run_name="__main__")

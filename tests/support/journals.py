@@ -4,7 +4,7 @@ import shutil
 import time
 from pathlib import Path
 
-from oms.replication.journal import DiskJournal, Entry
+from oms.venue.replication.journal import DiskJournal, Entry
 from tests.support.raft_cluster import raise_fatal
 
 CLUSTER = 7

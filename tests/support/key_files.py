@@ -4,7 +4,7 @@ import secrets
 from collections.abc import Sequence
 from pathlib import Path
 
-from oms.transport import keys
+from oms.wire.transport import keys
 
 
 def make_keys(folder: Path, node_ids: Sequence[str]) -> None:

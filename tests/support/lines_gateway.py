@@ -10,10 +10,10 @@ import sys
 
 from oms.gateways import process
 from oms.gateways.tcp import actions as tcp
-from oms.link.directory import DirectoryIndex
 from oms.messages.commands import Named, NewOrder
 from oms.messages.enums import EventKind, OrdType, Protocol, Side, TimeInForce
 from oms.messages.event_records import names_at, unpack_event
+from oms.venue.link.directory import DirectoryIndex
 from oms.wire.fix_values import read_decimal
 
 NOT_SIGNED = (0, 0, 0, 0)

@@ -12,20 +12,20 @@ from oms.messages import link
 from oms.messages.commands import Command
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_events
-from oms.node.clock import Clock
-from oms.node.clock_watch import ClockWatch
-from oms.node.ingress import Ingress
-from oms.node.loop import Loop
-from oms.node.parts import NodeParts
-from oms.node.peer import Peer
-from oms.node.slow_syncs import SlowSyncs
-from oms.node.wakeup import Wakeup
 from oms.service.supervisor import Supervisor
-from oms.transport import topics
-from oms.transport.connections import Connections
-from oms.transport.keys import ZapHandler
+from oms.venue.node.clocks.clock import Clock
+from oms.venue.node.clocks.clock_watch import ClockWatch
+from oms.venue.node.ingress import Ingress
+from oms.venue.node.loop import Loop
+from oms.venue.node.monitors.slow_syncs import SlowSyncs
+from oms.venue.node.parts import NodeParts
+from oms.venue.node.peer import Peer
+from oms.venue.node.wakeup import Wakeup
 from oms.wire import frames
 from oms.wire.frames import FrameKind
+from oms.wire.transport import topics
+from oms.wire.transport.connections import Connections
+from oms.wire.transport.keys import ZapHandler
 from tests.support.node_parts import GATEWAY, NOW_NS, FakeSocket, silent_log
 from tests.support.node_replica import OneReplica
 

@@ -7,13 +7,13 @@ login and `order_count` orders; the event log and the snapshots are what a node 
 from functools import cache
 from pathlib import Path
 
-from oms.node.event_log import EventLog
-from oms.node.snapshot_shelf import NodeFolder
 from oms.reference.engine import Engine
-from oms.replication import snapshot_file
-from oms.replication.journal import DiskJournal
-from oms.replication.journal_reader import JournalReader
-from oms.replication.snapshot_file import Snapshot
+from oms.venue.node.events.event_log import EventLog
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder
+from oms.venue.replication import snapshot_file
+from oms.venue.replication.journal import DiskJournal
+from oms.venue.replication.journal_reader import JournalReader
+from oms.venue.replication.snapshot_file import Snapshot
 from tests.support.node_parts import CLUSTER_ID, entry, genesis, login, order
 from tests.support.raft_cluster import raise_fatal
 

@@ -20,9 +20,9 @@ from oms.messages.enums import OUCH_POLICY, EventKind, OrdType, Side, TimeInForc
 from oms.messages.event_records import EVENT
 from oms.messages.packing import pack_batch
 from oms.reference.engine import Engine
-from oms.replication.port import LogStatus, OnCommit, OnSkip
 from oms.runtime.process_log import Log
-from oms.transport.sockets import Socket
+from oms.venue.replication.port import LogStatus, OnCommit, OnSkip
+from oms.wire.transport.sockets import Socket
 from tests.support.password_hashes import reused_hashes
 
 NOW_NS = 1_790_000_000_000_000_000

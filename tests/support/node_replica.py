@@ -10,34 +10,34 @@ from oms.bounds import CLOCK_STEP_LIMIT_S, ELECTION_TIMEOUT_MS
 from oms.messages.commands import Command
 from oms.messages.event_records import Event, unpack_events
 from oms.messages.packing import pack_batch
-from oms.node import poison
-from oms.node.clock import Clock
-from oms.node.clock_watch import ClockWatch
-from oms.node.digests import DigestWatch, Scrub
-from oms.node.disk_watch import DiskWatch
-from oms.node.egress import Egress
-from oms.node.event_index import EventIndex
-from oms.node.event_log import EventLog
-from oms.node.feed import Feed
-from oms.node.host_requests import HostRequests
-from oms.node.leases import Leases
-from oms.node.queries import Queries
-from oms.node.replica import Replica
-from oms.node.requests import Requests
-from oms.node.sequencer import Sequencer
-from oms.node.slow_requests import SlowRequests
-from oms.node.snapshots import Snapshots
-from oms.node.standby_gateways import StandbyGateways
-from oms.node.status import StatusReader
-from oms.node.symbols import Symbols
-from oms.node.trading_days import TradingDays
-from oms.node.venue_clock import VenueClock
-from oms.plane.histogram import Histogram
 from oms.reference.engine import Engine
 from oms.runtime.process_log import Log
-from oms.transport import topics
+from oms.venue.node.clocks.clock import Clock
+from oms.venue.node.clocks.clock_watch import ClockWatch
+from oms.venue.node.clocks.venue_clock import VenueClock
+from oms.venue.node.digests import DigestWatch, Scrub
+from oms.venue.node.egress import Egress
+from oms.venue.node.events.event_index import EventIndex
+from oms.venue.node.events.event_log import EventLog
+from oms.venue.node.leases import Leases
+from oms.venue.node.monitors.disk_watch import DiskWatch
+from oms.venue.node.monitors.slow_requests import SlowRequests
+from oms.venue.node.recovery import poison
+from oms.venue.node.recovery.snapshots import Snapshots
+from oms.venue.node.replica import Replica
+from oms.venue.node.sequencer import Sequencer
+from oms.venue.node.serving.host_requests import HostRequests
+from oms.venue.node.serving.queries import Queries
+from oms.venue.node.serving.requests import Requests
+from oms.venue.node.serving.standby_gateways import StandbyGateways
+from oms.venue.node.status import StatusReader
+from oms.venue.node.symbols import Symbols
+from oms.venue.node.topics.feed import Feed
+from oms.venue.node.trading_days import TradingDays
+from oms.venue.plane.histogram import Histogram
 from oms.wire import frames
 from oms.wire.frames import Header
+from oms.wire.transport import topics
 from tests.support.node_parts import CLUSTER_ID, NOW_NS, FakeSocket, MemoryLog, genesis, silent_log
 
 

@@ -22,10 +22,10 @@ from oms.messages import link
 from oms.messages.commands import Command, NewOrder
 from oms.messages.enums import EventKind, Side
 from oms.messages.event_records import Event, unpack_events
-from oms.transport import keys, sockets, topics
-from oms.transport.sockets import Context, Socket
 from oms.wire import frames
 from oms.wire.frames import Header
+from oms.wire.transport import keys, sockets, topics
+from oms.wire.transport.sockets import Context, Socket
 from tests.support.node_parts import CONFIG, GATEWAY, SESSION, login, order
 
 TIMEOUT_S = 20.0

@@ -38,7 +38,7 @@ class Facts(NamedTuple):
 class OperatedVenue:
     """See the module's header."""
 
-    def __init__(self, folder: Path, *, node_module: str = "oms.node.main") -> None:
+    def __init__(self, folder: Path, *, node_module: str = "oms.venue.node.main") -> None:
         self.data = folder / "venue"
         self._config = demo_config(1)
         self.password = next(u.password for u in self._config.users if u.name == GUEST)
@@ -159,7 +159,9 @@ class OperatedVenue:
 
 
 @contextmanager
-def operated_venue(folder: Path, *, node_module: str = "oms.node.main") -> Iterator[OperatedVenue]:
+def operated_venue(
+    folder: Path, *, node_module: str = "oms.venue.node.main"
+) -> Iterator[OperatedVenue]:
     """A venue that was begun, and is ended whatever happens."""
     made = OperatedVenue(folder, node_module=node_module)
     try:

@@ -6,7 +6,7 @@ For tests of the replay without a venue: what it answers is what a venue would, 
 import itertools
 from collections import OrderedDict
 
-from oms.replay.flow import Flow
+from oms.replay.sending.flow import Flow
 from oms.wire import ouch
 from oms.wire import ouch_messages as m
 

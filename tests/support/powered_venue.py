@@ -10,8 +10,8 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from oms.chaos.disk.file_system import DiskAnswer
-from oms.chaos.forgetful_disk import ForgetfulDisk
+from oms.check.chaos.disk.file_system import DiskAnswer
+from oms.check.chaos.forgetful_disk import ForgetfulDisk
 from oms.config.timeouts import TEST_ELECTION_TIMEOUT_MS
 from oms.local.venue import LocalVenue
 

@@ -88,7 +88,9 @@ def _steps(text: str) -> list[Step]:
 class Terminal:
     """An operator's shell: `oms` is on the path, and knows the data folder."""
 
-    def __init__(self, folder: Path, data: Path, *, node_module: str = "oms.node.main") -> None:
+    def __init__(
+        self, folder: Path, data: Path, *, node_module: str = "oms.venue.node.main"
+    ) -> None:
         self._procedures = all_procedures()
         self._folder = folder
         program = folder / "bin" / "oms"

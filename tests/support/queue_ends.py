@@ -13,7 +13,7 @@ from pathlib import Path
 import zmq
 
 from oms import bounds
-from oms.transport import keys, sockets
+from oms.wire.transport import keys, sockets
 
 # The server, the client, and whether the server is the sender.
 CONNECTIONS = {

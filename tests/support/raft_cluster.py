@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NoReturn
 
-from oms.replication.raft_log import RaftLog
+from oms.venue.replication.raft_log import RaftLog
 
 KEY = b"k" * 32
 CLUSTER_ID = 0x0123_4567_89AB_CDEF

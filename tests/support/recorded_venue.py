@@ -15,15 +15,15 @@ from oms.bounds import EVENT_BYTES
 from oms.check.history import SUFFIX, Clock, RecordedConnection, Recorder
 from oms.config import VenueConfig
 from oms.gateways.binary.translate import Translator
-from oms.link.directory import DirectoryIndex
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import Protocol
 from oms.messages.event_records import unpack_event
 from oms.messages.history import ouch_session
 from oms.messages.packing import pack_batch
-from oms.node.engine import Engine
 from oms.reference.engine import Engine as ReferenceEngine
+from oms.venue.link.directory import DirectoryIndex
+from oms.venue.node.engine import Engine
 from oms.wire import ouch, soupbin
 from oms.wire import ouch_messages as m
 from oms.wire.outbound import SOUP_HEADER_BYTES, encode_packet

@@ -1,7 +1,7 @@
 """TCP relays on loopback that lose, hold, delay, repeat and tear what passes through them.
 
 Used by tests of single hops, which want a fault at a byte and count what was lost; `oms chaos` has
-plainer ones (oms/chaos/relay.py). One thread serves all links. A command to a relay has taken
+plainer ones (oms/check/chaos/relay.py). One thread serves all links. A command to a relay has taken
 effect when the call returns. A broken connection is broken as the network does it: with RST, and
 with everything that was on its way lost.
 """
@@ -17,7 +17,7 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Final, Self, TypeVar
 
-from oms.chaos.relay import Way
+from oms.check.chaos.relay import Way
 
 READ_BYTES_MAX: Final = 1 << 16
 HISTORY_BYTES_MAX: Final = 1 << 20  # of one connection, for `repeat`

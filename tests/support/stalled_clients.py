@@ -14,7 +14,7 @@ from google.rpc.error_details_pb2 import ErrorInfo
 from google.rpc.status_pb2 import Status
 
 from oms.client import Client, OrderStatusUnknown
-from oms.gateways.api.text import read_time, write_time
+from oms.gateways.api.schema.text import read_time, write_time
 from oms.grpc import quorate_pb2 as pb
 from oms.grpc.quorate_pb2_grpc import QuorateStub
 from oms.wire import fix_values

@@ -4,8 +4,8 @@ from datetime import datetime
 from pathlib import Path
 from zoneinfo import ZoneInfo
 
-from oms.timetable.timetable import Timetable
-from oms.timetable.timetable_file import read_timetable
+from oms.venue.timetable.timetable import Timetable
+from oms.venue.timetable.timetable_file import read_timetable
 
 EXCHANGE = """
 time_zone = "Europe/Berlin"

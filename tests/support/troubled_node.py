@@ -14,15 +14,15 @@ from unittest import mock
 
 import zmq
 
-from oms.node import event_log
-from oms.node import main as node
-from oms.node.clock import Clock
-from oms.node.egress import Egress
-from oms.node.engine import make_engine
-from oms.node.event_log import EventLog
-from oms.node.replica import Replica
-from oms.replication.raft_log import RaftLog
-from oms.transport import sockets
+from oms.venue.node import main as node
+from oms.venue.node.clocks.clock import Clock
+from oms.venue.node.egress import Egress
+from oms.venue.node.engine import make_engine
+from oms.venue.node.events import event_log
+from oms.venue.node.events.event_log import EventLog
+from oms.venue.node.replica import Replica
+from oms.venue.replication.raft_log import RaftLog
+from oms.wire.transport import sockets
 from tests.support import troubles
 
 SETTINGS = Path(sys.argv[-1])
@@ -195,9 +195,9 @@ def run_node():
 
 def run_gateway():
     from oms.gateways.binary.main import main  # noqa: PLC0415  # nodes do not need it
-    from oms.link.commands import VenueLink  # noqa: PLC0415
-    from oms.link.sockets import ZmqWires  # noqa: PLC0415
-    from oms.link.window import Courier  # noqa: PLC0415
+    from oms.venue.link.commands import VenueLink  # noqa: PLC0415
+    from oms.venue.link.sockets import ZmqWires  # noqa: PLC0415
+    from oms.venue.link.window import Courier  # noqa: PLC0415
 
     wrap(ZmqWires, "push", push)
     wrap(Courier, "tick", skip_resend_timer)
@@ -207,8 +207,8 @@ def run_gateway():
 
 def run_timetable():
     from oms.datadir.processes import TIMETABLE  # noqa: PLC0415  # see above
-    from oms.metrics.companion import become  # noqa: PLC0415
-    from oms.timetable import follower, main  # noqa: PLC0415
+    from oms.venue.metrics.companion import become  # noqa: PLC0415
+    from oms.venue.timetable import follower, main  # noqa: PLC0415
 
     follower.LOOK_S = troubles.TIMETABLE_LOOK_S
     return become(TIMETABLE, main.follow)

@@ -13,7 +13,7 @@ from oms.client.blocking import Client
 from oms.client.errors import ClientError
 from oms.config import GatewaySettings, NodeSettings, load
 from oms.datadir.folder import to_toml
-from oms.local.health import LAG_MAX, Verdict
+from oms.local.health.verdict import LAG_MAX, Verdict
 from oms.local.venue import LocalVenue
 from tests.support import troubles
 from tests.support.node_parts import CONFIG

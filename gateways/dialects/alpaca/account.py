@@ -8,10 +8,10 @@ trading, so a test venue omits them.
 from decimal import Decimal
 from typing import Final
 
-from oms.gateways.api.account_facts import Period
 from oms.gateways.api.calls import JsonObject
-from oms.gateways.api.holdings import money
-from oms.gateways.api.text import write_time
+from oms.gateways.api.prices.holdings import money
+from oms.gateways.api.schema.text import write_time
+from oms.gateways.api.stored.account_facts import Period
 from oms.gateways.dialects import incomplete, queries
 from oms.gateways.dialects.alpaca import holdings, stock_drill
 from oms.gateways.dialects.alpaca.words import WORDS, account_uuid, in_microseconds

@@ -10,18 +10,18 @@ from decimal import Decimal
 from typing import Final, NamedTuple
 
 from oms.gateways.api.hours import imitates_stock_broker, time_zone
-from oms.gateways.api.past_days import PastDays
-from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.api.text import read_time
+from oms.gateways.api.schema.problems import Refusal, wrong_field
+from oms.gateways.api.schema.text import read_time
+from oms.gateways.api.stored.past_days import PastDays
 from oms.gateways.dialects import incomplete, queries
 from oms.gateways.dialects.alpaca import activity_rows, parameters, stock_drill
 from oms.gateways.dialects.alpaca.activity_rows import FILL_TYPES, MOVEMENT_TYPES, Activity
 from oms.gateways.dialects.alpaca.market_times import read_date, read_time_ns
 from oms.gateways.dialects.alpaca.words import is_between
 from oms.gateways.dialects.table import DialectRequest, Operation, number
-from oms.history.queries.account_activity import StoredRange
-from oms.history.queries.progress import last_time_ns
 from oms.messages.words import NS_PER_MS
+from oms.venue.history.queries.account_activity import StoredRange
+from oms.venue.history.queries.progress import last_time_ns
 
 _PAGE_SIZE_MAX: Final = 100
 _UNBOUNDED: Final = (1 << 63) - 1

@@ -12,11 +12,11 @@ from typing import Final, NamedTuple
 
 from oms.bounds import PER_SHARE_SCALE
 from oms.gateways.api import describe
-from oms.gateways.api.account_history import AccountHistory
 from oms.gateways.api.calls import JsonObject
+from oms.gateways.api.following.account_history import AccountHistory
 from oms.gateways.api.names import Names
-from oms.gateways.api.order_states import OrderStates
-from oms.gateways.api.text import NS, write_decimal, write_time
+from oms.gateways.api.orders.order_states import OrderStates
+from oms.gateways.api.schema.text import NS, write_decimal, write_time
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.alpaca.notes import read_note
 from oms.gateways.dialects.alpaca.words import (
@@ -27,11 +27,11 @@ from oms.gateways.dialects.alpaca.words import (
     order_uuid,
     uuid_of,
 )
-from oms.history.queries import account_activity
-from oms.history.queries.account_activity import MovementRow, StoredRange
 from oms.messages import words
 from oms.messages.event_records import Event
 from oms.messages.order import OrderState, read_standing
+from oms.venue.history.queries import account_activity
+from oms.venue.history.queries.account_activity import MovementRow, StoredRange
 
 _E4: Final = 4  # The reporting database has every amount with so many decimals.
 _SIDE_CODES: Final = words.SIDES.codes()

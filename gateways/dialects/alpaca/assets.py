@@ -6,22 +6,22 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.hours import LocalHours, has_paper_days, imitates_stock_broker, local_hours
-from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.problems import Refusal, wrong_field
+from oms.gateways.api.schema.text import NS, read_time, write_decimal, write_time
 from oms.gateways.api.steps import in_steps
-from oms.gateways.api.text import NS, read_time, write_decimal, write_time
 from oms.gateways.api.ticks import tick_at
 from oms.gateways.dialects.alpaca import stock_drill
 from oms.gateways.dialects.alpaca.market_times import read_date
 from oms.gateways.dialects.alpaca.words import asset_id, symbol_of_asset
 from oms.gateways.dialects.table import DialectRequest, Operation
-from oms.history.queries.minutes import DAY_NS
 from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import Restriction
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory, InstrumentView
+from oms.venue.history.queries.minutes import DAY_NS
 
 ASSET_CLASS: Final = "us_equity"
 EXCHANGE: Final = "NASDAQ"

@@ -8,9 +8,9 @@ import json
 from decimal import Decimal
 from typing import Final
 
-from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
-from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.problems import Refusal, wrong_field
 from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.alpaca import amounts
 from oms.gateways.dialects.alpaca.words import WORDS

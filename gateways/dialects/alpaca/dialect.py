@@ -4,9 +4,9 @@ import hmac
 from collections.abc import Mapping
 from typing import Final
 
+from oms.gateways.api.auth.limits import Allowance
 from oms.gateways.api.calls import HttpRequest
-from oms.gateways.api.limits import Allowance
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.dialects.alpaca.account import ACCOUNT
 from oms.gateways.dialects.alpaca.activities import ACTIVITIES
 from oms.gateways.dialects.alpaca.assets import ASSETS_AND_HOURS

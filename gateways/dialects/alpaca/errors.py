@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from oms.gateways.api.calls import JsonObject
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.dialects.alpaca.words import WORDS
 
 # Bots search a message for Alpaca's phrase, because several causes share one number.

@@ -7,8 +7,8 @@ Safeguards). An order with `notional` counts as fractional.
 from decimal import Decimal
 from typing import Final
 
-from oms.gateways.api import contract as c
-from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.problems import Refusal, wrong_field
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.alpaca.notes import read_note
 from oms.gateways.dialects.table import DialectRequest, ServiceRefusal

@@ -1,6 +1,6 @@
 """Reads the holdings of the login's account and their previous closes, for Alpaca's dialect.
 
-`gateways/api/holdings.py` has the calculation. Alpaca's figures cannot be null, so they are
+`gateways/api/prices/holdings.py` has the calculation. Alpaca's figures cannot be null, so they are
 estimated where the gateway lacks data, and the response is marked if it can lack an action.
 """
 
@@ -8,8 +8,8 @@ from collections.abc import Awaitable, Callable, Sequence
 from decimal import Decimal
 from functools import partial, wraps
 
-from oms.gateways.api import previous_close
-from oms.gateways.api.holdings import Holding, holdings_of, read_between_actions
+from oms.gateways.api.prices import previous_close
+from oms.gateways.api.prices.holdings import Holding, holdings_of, read_between_actions
 from oms.gateways.dialects import incomplete, queries
 from oms.gateways.dialects.table import DialectRequest
 from oms.messages.views import AccountView

@@ -9,8 +9,8 @@ from collections.abc import Iterable, Mapping
 from decimal import Decimal
 from typing import Final, NamedTuple
 
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.text import read_time
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.schema.text import read_time
 from oms.gateways.api.venue import Venue
 from oms.gateways.dialects.alpaca import market_rows
 from oms.gateways.dialects.alpaca.stock_drill import with_whole_sizes

@@ -7,8 +7,8 @@ from decimal import Decimal
 from typing import Final
 
 from oms.gateways.api.calls import JsonObject
-from oms.gateways.api.candles import Candle
-from oms.gateways.api.text import write_time
+from oms.gateways.api.prices.candles import Candle
+from oms.gateways.api.schema.text import write_time
 from oms.gateways.dialects.history import PublicTrade
 from oms.messages.views import InstrumentView
 

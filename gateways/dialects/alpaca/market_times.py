@@ -4,10 +4,10 @@ import re
 from datetime import UTC, date, datetime, time, timedelta, tzinfo
 from typing import Final
 
-from oms.gateways.api.candles import WEEK_MINUTES, Interval
-from oms.gateways.api.problems import wrong_field
-from oms.gateways.api.text import NS
-from oms.history.queries.minutes import DAY_MINUTES
+from oms.gateways.api.prices.candles import WEEK_MINUTES, Interval
+from oms.gateways.api.schema.problems import wrong_field
+from oms.gateways.api.schema.text import NS
+from oms.venue.history.queries.minutes import DAY_MINUTES
 
 _TIMEFRAME: Final = re.compile(r"([0-9]{1,2})([A-Za-z]+)")
 _FRACTION: Final = re.compile(r"[.,]([0-9]+)")

@@ -7,8 +7,8 @@ from decimal import Decimal
 from typing import Final
 
 from oms.gateways.api.calls import HttpRequest
-from oms.gateways.api.field_errors import read_query
-from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.schema.field_errors import read_query
+from oms.gateways.api.schema.problems import Refusal, wrong_field
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.table import DialectRequest
 

@@ -5,8 +5,8 @@ from http import HTTPStatus
 from typing import Final
 
 from oms.gateways.api.calls import JsonObject
-from oms.gateways.api.holdings import Holding, money
-from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.prices.holdings import Holding, money
+from oms.gateways.api.schema.problems import Refusal, wrong_field
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.alpaca import classes, entry, holdings, parameters
 from oms.gateways.dialects.alpaca.assets import ASSET_CLASS, EXCHANGE

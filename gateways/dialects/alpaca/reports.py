@@ -9,12 +9,12 @@ from typing import Final, NamedTuple
 
 import msgspec
 
-from oms.gateways.api import contract as c
 from oms.gateways.api import describe
-from oms.gateways.api.account_history import Replacement
 from oms.gateways.api.calls import JsonObject
+from oms.gateways.api.following.account_history import Replacement
 from oms.gateways.api.names import Names
-from oms.gateways.api.text import write_time
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.text import write_time
 from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.alpaca import classes, trailing
 from oms.gateways.dialects.alpaca.assets import ASSET_CLASS

@@ -7,7 +7,7 @@ a long position has available.
 from decimal import Decimal
 from typing import Final
 
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.table import DialectRequest, ServiceRefusal
 

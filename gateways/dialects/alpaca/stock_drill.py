@@ -10,9 +10,9 @@ from typing import Final
 
 from oms.datadir import paper_mark
 from oms.gateways.api.calls import JsonObject
-from oms.gateways.api.candles import Candle, Interval, candles
-from oms.gateways.api.computed_bars import with_past
 from oms.gateways.api.hours import imitates_stock_broker
+from oms.gateways.api.prices.candles import Candle, Interval, candles
+from oms.gateways.api.prices.computed_bars import with_past
 from oms.gateways.api.venue import Venue
 from oms.gateways.dialects import history
 from oms.gateways.dialects.table import DialectRequest

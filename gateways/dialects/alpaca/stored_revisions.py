@@ -11,12 +11,12 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from oms.gateways.api import contract as c
-from oms.gateways.api.holdings import money
-from oms.gateways.api.text import write_time
+from oms.gateways.api.prices.holdings import money
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.text import write_time
 from oms.gateways.dialects import queries
-from oms.history.queries import stored_orders
-from oms.history.queries.progress import last_event_seq
+from oms.venue.history.queries import stored_orders
+from oms.venue.history.queries.progress import last_event_seq
 
 _SETS_PRICE: Final = frozenset(("SPLIT", "DIVIDEND", "ELECTED", "RELEASED", "PROTECTED"))
 _CHANGEABLE_TERMS: Final = ("stop_price", "trail", "trail_percent")

@@ -12,10 +12,10 @@ from typing import Final
 import msgspec
 
 from oms.gateways.api.calls import HttpRequest
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.stream import Stream
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.schema.text import NS, read_time
 from oms.gateways.api.stream_end import End
-from oms.gateways.api.text import NS, read_time
+from oms.gateways.api.streams.stream import Stream
 from oms.gateways.api.venue import Venue
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.alpaca.market import FEEDS

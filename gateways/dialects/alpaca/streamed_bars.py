@@ -7,14 +7,14 @@ REST endpoints, so that the two agree.
 from collections.abc import Mapping
 from typing import Final
 
-from oms.gateways.api.candles import Candle, Interval, candles
 from oms.gateways.api.hours import time_zone
+from oms.gateways.api.prices.candles import Candle, Interval, candles
 from oms.gateways.dialects import history
 from oms.gateways.dialects.alpaca.market_rows import bar_row
 from oms.gateways.dialects.alpaca.stock_drill import latest_candles
 from oms.gateways.dialects.connection import JsonMessage
 from oms.gateways.dialects.table import DialectRequest
-from oms.history.queries.minutes import DAY_MINUTES, MINUTE_NS
+from oms.venue.history.queries.minutes import DAY_MINUTES, MINUTE_NS
 
 BAR_CHANNELS: Final = ("bars", "updatedBars", "dailyBars")
 CORRECTED_MINUTES: Final = 30  # An older bar is not sent again when it changes.

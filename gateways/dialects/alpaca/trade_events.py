@@ -9,11 +9,11 @@ import json
 from collections.abc import AsyncIterator
 from typing import Final, NamedTuple
 
-from oms.gateways.api.channels import Channel
-from oms.gateways.api.problems import Refusal, wrong_field
-from oms.gateways.api.stream import Stream
+from oms.gateways.api.following.channels import Channel
+from oms.gateways.api.schema.problems import Refusal, wrong_field
+from oms.gateways.api.schema.text import NS, read_time, write_time
 from oms.gateways.api.stream_end import End
-from oms.gateways.api.text import NS, read_time, write_time
+from oms.gateways.api.streams.stream import Stream
 from oms.gateways.dialects import incomplete, queries
 from oms.gateways.dialects.alpaca import parameters
 from oms.gateways.dialects.alpaca.trade_updates import TradeUpdates

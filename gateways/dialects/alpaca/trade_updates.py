@@ -8,8 +8,8 @@ from functools import partial
 
 import msgspec
 
-from oms.gateways.api import contract as c
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.alpaca import classes, reports
 from oms.gateways.dialects.alpaca.notes import read_note

@@ -6,10 +6,10 @@ is taken as the valid price that is nearest to the stop price and leads to it.
 
 from decimal import Decimal
 
-from oms.gateways.api import contract as c
 from oms.gateways.api import ticks
 from oms.gateways.api.names import Names
-from oms.gateways.api.problems import wrong_field
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.problems import wrong_field
 
 
 def high_water_mark(order: c.Order, names: Names) -> Decimal | None:

@@ -7,8 +7,8 @@ trailing stops and the orders of the classes `bracket`, `oco` and `oto`.
 from decimal import Decimal
 from typing import Final
 
-from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject, convert
+from oms.gateways.api.schema import contract as c
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.alpaca import reports
 from oms.gateways.dialects.table import DialectRequest, ServiceRefusal

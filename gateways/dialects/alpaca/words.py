@@ -8,8 +8,8 @@ from enum import IntEnum
 from typing import Final
 from uuid import UUID
 
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.text import read_time
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.schema.text import read_time
 from oms.gateways.dialects.table import read_words
 
 WORDS: Final = read_words("alpaca")

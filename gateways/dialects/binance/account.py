@@ -7,9 +7,9 @@ from decimal import Decimal
 from functools import lru_cache
 from typing import Final, NamedTuple
 
-from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.names import Names
+from oms.gateways.api.schema import contract as c
 from oms.gateways.api.steps import in_steps
 from oms.gateways.dialects import fees, incomplete, queries
 from oms.gateways.dialects.binance import paging, reports

@@ -7,7 +7,7 @@ from decimal import Decimal
 from functools import lru_cache
 from typing import Final
 
-from oms.gateways.api.text import AMOUNTS_KEPT
+from oms.gateways.api.schema.text import AMOUNTS_KEPT
 
 ZERO: Final = "0.00000000"
 

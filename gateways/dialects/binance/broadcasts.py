@@ -13,12 +13,12 @@ from weakref import WeakValueDictionary
 import msgspec
 
 from oms.gateways.api.calls import Shared, fault
-from oms.gateways.api.channels import Channel
-from oms.gateways.api.outbox import Broadcast
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.stream import Stream
+from oms.gateways.api.following.channels import Channel
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.api.stream_end import End
-from oms.gateways.api.turns import Turns
+from oms.gateways.api.streams.outbox import Broadcast
+from oms.gateways.api.streams.stream import Stream
+from oms.gateways.api.streams.turns import Turns
 from oms.gateways.dialects.binance.feeds import LiveFeed, PolledFeed
 from oms.gateways.dialects.connection import JsonMessage, encode
 from oms.gateways.dialects.endpoint import DialectEndpoint

@@ -11,8 +11,8 @@ from typing import Final
 import msgspec
 
 from oms.gateways.api import access
-from oms.gateways.api import contract as c
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.binance import names
 from oms.gateways.dialects.table import DialectRequest

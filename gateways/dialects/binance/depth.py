@@ -9,8 +9,14 @@ again, so that it continues a snapshot from any moment that it covers.
 from typing import Final
 
 from oms.gateways.api import markets
-from oms.gateways.api.books import INSTRUMENT_ID_MAX, NO_BOOK, PublicBook, levels_of, short_number
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.nodes.books import (
+    INSTRUMENT_ID_MAX,
+    NO_BOOK,
+    PublicBook,
+    levels_of,
+    short_number,
+)
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.api.steps import in_steps
 from oms.gateways.api.venue import Venue
 from oms.gateways.dialects.binance import market

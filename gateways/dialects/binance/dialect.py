@@ -10,10 +10,10 @@ from decimal import Decimal
 from functools import lru_cache
 from typing import Final
 
+from oms.gateways.api.auth.limits import Allowance
 from oms.gateways.api.calls import HttpRequest
-from oms.gateways.api.field_errors import read_query
-from oms.gateways.api.limits import Allowance
-from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.schema.field_errors import read_query
+from oms.gateways.api.schema.problems import Refusal, wrong_field
 from oms.gateways.dialects.binance import errors, paging, weights
 from oms.gateways.dialects.binance.account import ACCOUNT
 from oms.gateways.dialects.binance.lists import LISTS

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from oms.gateways.api.calls import JsonObject
-from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.schema.problems import Refusal, wrong_field
 from oms.gateways.dialects.binance.market import WORDS
 from oms.messages.event_records import Figures
 from oms.messages.reasons import LinkFault, RejectReason

@@ -11,16 +11,16 @@ from decimal import Decimal
 from functools import partial
 from typing import Final, NamedTuple
 
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.text import read_time
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.schema.text import read_time
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.binance import depth, klines, market, tickers, trades
 from oms.gateways.dialects.binance.amounts import write_amount
 from oms.gateways.dialects.connection import JsonMessage
 from oms.gateways.dialects.history import PublicTrade
 from oms.gateways.dialects.table import DialectRequest
-from oms.history.queries.minutes import Bar
 from oms.messages.words import NS_PER_MS
+from oms.venue.history.queries.minutes import Bar
 
 SLOW_S: Final = 1.0
 FAST_S: Final = 0.1

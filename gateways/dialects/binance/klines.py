@@ -9,15 +9,15 @@ from datetime import tzinfo
 from functools import lru_cache
 from typing import Final, NamedTuple
 
-from oms.gateways.api.candles import Interval
+from oms.gateways.api.following.trade_history import BarQuery
+from oms.gateways.api.prices.candles import Interval
 from oms.gateways.api.steps import in_steps
-from oms.gateways.api.trade_history import BarQuery
 from oms.gateways.dialects import history, incomplete
 from oms.gateways.dialects.binance import market, trades
 from oms.gateways.dialects.binance.amounts import write_units
 from oms.gateways.dialects.table import DialectRequest, ServiceRefusal
-from oms.history.queries.minutes import Bar, TradeRange, bar_of, join_all
 from oms.messages.words import NS_PER_MS
+from oms.venue.history.queries.minutes import Bar, TradeRange, bar_of, join_all
 
 NO_TRADE: Final = -1  # Binance's trade ID for a period without trades.
 _SECOND_NS: Final = 1_000_000_000

@@ -7,9 +7,9 @@ ends the other, and pending orders start only when the working order is complete
 from collections.abc import AsyncIterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from oms.gateways.api import contract as c
-from oms.gateways.api.links import find_own
-from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.handlers.links import find_own
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.problems import Refusal, wrong_field
 from oms.gateways.dialects import incomplete, linked, queries
 from oms.gateways.dialects.binance import client_ids, names, paging, reports, self_trade
 from oms.gateways.dialects.binance.market import WORDS, refuse_combination

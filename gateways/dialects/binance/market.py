@@ -8,7 +8,7 @@ from typing import Final
 import msgspec
 
 from oms.gateways.api.names import Names
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.api.venue import Venue
 from oms.gateways.dialects.queries import CURRENCY
 from oms.gateways.dialects.table import DialectRequest, ServiceRefusal, number, read_words

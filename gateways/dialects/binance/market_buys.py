@@ -11,10 +11,10 @@ from collections.abc import AsyncIterator, Iterable
 from decimal import Decimal
 from typing import Final, NamedTuple
 
-from oms.gateways.api import contract as c
 from oms.gateways.api import markets, ticks, translate
 from oms.gateways.api.access import has_right
 from oms.gateways.api.calls import JsonObject, convert
+from oms.gateways.api.schema import contract as c
 from oms.gateways.api.venue import Venue
 from oms.gateways.dialects import fees, queries
 from oms.gateways.dialects.binance import filters, notes

@@ -4,8 +4,8 @@ from collections.abc import Callable, Iterable
 from functools import partial
 from typing import Final
 
-from oms.gateways.api.channels import Channel
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.following.channels import Channel
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.dialects.binance.broadcasts import Subscriber, broadcasts_of
 from oms.gateways.dialects.binance.feeds import PolledFeed, make_feed
 from oms.gateways.dialects.connection import STREAMS_MAX, DialectConnection

@@ -14,9 +14,9 @@ from collections.abc import Sequence
 from typing import Final
 from zlib import crc32
 
-from oms.gateways.api import contract as c
-from oms.gateways.api.idempotency import generated_id
-from oms.gateways.api.problems import wrong_field
+from oms.gateways.api.handlers.idempotency import generated_id
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.problems import wrong_field
 from oms.messages.client_order_ids import LIST_MARK, REUSE_MARK
 
 _TAG: Final = re.compile(REUSE_MARK + "[0-9a-f]{5}$")

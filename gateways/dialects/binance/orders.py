@@ -7,9 +7,9 @@ from decimal import Decimal
 from functools import partial
 from typing import Final, NamedTuple
 
-from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
-from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.problems import Refusal, wrong_field
 from oms.gateways.api.steps import in_steps
 from oms.gateways.dialects import incomplete, linked, queries
 from oms.gateways.dialects.binance import (

@@ -3,10 +3,10 @@
 from decimal import Decimal
 
 from oms.gateways.api import access
-from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
-from oms.gateways.api.entries import after_change
-from oms.gateways.api.prevented_matches import maker_of
+from oms.gateways.api.entry.entries import after_change
+from oms.gateways.api.orders.prevented_matches import maker_of
+from oms.gateways.api.schema import contract as c
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.binance.amounts import write_amount, write_units
 from oms.gateways.dialects.table import DialectRequest

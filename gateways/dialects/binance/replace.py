@@ -8,10 +8,10 @@ from decimal import Decimal
 from http import HTTPStatus
 from typing import Final, NamedTuple
 
-from oms.gateways.api import contract as c
 from oms.gateways.api.calls import JsonObject
-from oms.gateways.api.idempotency import generated_id
-from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.handlers.idempotency import generated_id
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.problems import Refusal, wrong_field
 from oms.gateways.dialects import queries
 from oms.gateways.dialects.binance import client_ids, errors, filters, names, orders, reports
 from oms.gateways.dialects.table import DialectRequest, Operation, Response

@@ -8,9 +8,9 @@ from collections.abc import Sequence
 from decimal import Decimal
 from typing import Final
 
-from oms.gateways.api import contract as c
 from oms.gateways.api import describe
 from oms.gateways.api.calls import JsonObject
+from oms.gateways.api.schema import contract as c
 from oms.gateways.api.steps import in_steps
 from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.binance import names, notes, preventions, self_trade

@@ -6,7 +6,7 @@ order cannot turn off and which gateways do not know.
 
 from typing import Final
 
-from oms.gateways.api import contract as c
+from oms.gateways.api.schema import contract as c
 from oms.gateways.dialects.binance.errors import wrong_parameter
 
 PARAMETER: Final = "selfTradePreventionMode"

@@ -10,7 +10,7 @@ from http import HTTPStatus
 from itertools import count
 from typing import Final, NamedTuple
 
-from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.schema.problems import Refusal, wrong_field
 from oms.gateways.dialects import incomplete, queries
 from oms.gateways.dialects.binance import weights
 from oms.gateways.dialects.binance.dialect import check_time

@@ -12,10 +12,10 @@ from urllib.parse import unquote
 import msgspec
 
 from oms.gateways.api.calls import HttpRequest, fault
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.stream import Stream
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.schema.text import NS
 from oms.gateways.api.stream_end import End
-from oms.gateways.api.text import NS
+from oms.gateways.api.streams.stream import Stream
 from oms.gateways.dialects.binance import market_streams, weights
 from oms.gateways.dialects.binance.market_streams import INVALID_JSON, MarketStreams
 from oms.gateways.dialects.binance.session import Session

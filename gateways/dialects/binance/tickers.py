@@ -9,9 +9,9 @@ from collections.abc import Awaitable, Callable
 from decimal import Decimal
 from typing import Final
 
-from oms.gateways.api import contract as c
-from oms.gateways.api.candles import Candle
-from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.prices.candles import Candle
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.problems import Refusal, wrong_field
 from oms.gateways.dialects import history, incomplete
 from oms.gateways.dialects.binance import klines, market
 from oms.gateways.dialects.binance.amounts import write_amount, write_units

@@ -9,7 +9,7 @@ from typing import Final
 
 import msgspec
 
-from oms.gateways.api import contract as c
+from oms.gateways.api.schema import contract as c
 from oms.gateways.dialects import linked, queries
 from oms.gateways.dialects.binance import account, names, preventions, reports
 from oms.gateways.dialects.binance.amounts import ZERO, write_amount

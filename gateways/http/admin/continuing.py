@@ -12,10 +12,10 @@ from typing import Final
 from msgspec.structs import replace
 
 from oms.admin.refused_commands import queues_cancel
-from oms.gateways.api.acts import ActAnswer, Acts
 from oms.gateways.api.names import Asker
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.text import write_time
+from oms.gateways.api.nodes.acts import ActAnswer, Acts
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.schema.text import write_time
 from oms.gateways.http.admin import refusals
 from oms.messages.admin_commands import AdminCommand
 from oms.messages.commands import Act

@@ -6,7 +6,7 @@ are described in `gateways/api/descriptions.toml`.
 
 import msgspec
 
-from oms.gateways.api import contract as c
+from oms.gateways.api.schema import contract as c
 
 
 class Me(msgspec.Struct, frozen=True, kw_only=True):

@@ -20,8 +20,8 @@ from oms.admin.operation import Operation, Result
 from oms.admin.operations import OPERATIONS
 from oms.errors import QuorateError
 from oms.gateways.api.calls import Answer, Call, Route, WithDeadline
-from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.roles import require_administration, require_role
+from oms.gateways.api.schema.problems import Refusal, wrong_field
 from oms.gateways.http.admin import refusals
 from oms.gateways.http.admin.performing import Performed, Performer
 from oms.gateways.http.admin.scope import ROLES_FOR

@@ -11,7 +11,7 @@ from oms.admin.default_limits import SIZES
 from oms.admin.defined import controls, limits, trading, user_status
 from oms.admin.new_names import DEFAULT
 from oms.admin.operation import Definition
-from oms.gateways.api.text import write_decimal
+from oms.gateways.api.schema.text import write_decimal
 from oms.messages import admin_commands as ac
 from oms.messages.enums import DaySetting, RiskField
 from oms.messages.limit_views import DayLimitsView, LimitsView

@@ -14,7 +14,7 @@ from oms.admin.defined.limits import DAY_FIELDS, FIELDS
 from oms.admin.defined.sessions import VERSIONS
 from oms.admin.quantity_limits import UNBOUND, is_unbound, shares_per_unit
 from oms.gateways.api.names import Names
-from oms.gateways.api.text import write_decimal
+from oms.gateways.api.schema.text import write_decimal
 from oms.gateways.http.admin import contract as a
 from oms.messages import views
 from oms.messages.decimals import RATE_SCALE, rate_text

@@ -6,15 +6,15 @@ from typing import Annotated, Final
 from msgspec import Meta
 
 from oms.gateways.api.calls import Answer, Call, NoParameters, Route
-from oms.gateways.api.fields import SeqText
 from oms.gateways.api.names import Names
-from oms.gateways.api.problems import Refusal
 from oms.gateways.api.roles import Role, require_administration, require_role
-from oms.gateways.api.text import write_decimal, write_time
+from oms.gateways.api.schema.fields import SeqText
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.schema.text import write_decimal, write_time
 from oms.gateways.http.admin import contract as a
-from oms.history.queries.day_trades import TradeRow, newest_trades
-from oms.history.queries.progress import last_event_seq
 from oms.messages.decimals import SCALE
+from oms.venue.history.queries.day_trades import TradeRow, newest_trades
+from oms.venue.history.queries.progress import last_event_seq
 
 _ROLES: Final = (Role.ADMINISTRATOR, Role.AUDITOR)
 _ID_MAX: Final = (1 << 63) - 1

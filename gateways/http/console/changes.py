@@ -14,9 +14,9 @@ import msgspec
 
 from oms.admin.trading_day import trading_day
 from oms.datadir.paper_mark import TIME_ZONE
-from oms.gateways.api.day_routes import describe_change
-from oms.gateways.api.previous_close import previous_closes
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.handlers.day_routes import describe_change
+from oms.gateways.api.prices.previous_close import previous_closes
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.api.venue import Venue
 from oms.messages.views import InstrumentView
 

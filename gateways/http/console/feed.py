@@ -16,11 +16,11 @@ from typing import Final
 import msgspec
 
 from oms.gateways.api.calls import Answer, Call, Document, Route, Shared, fault
-from oms.gateways.api.field_errors import read_json
 from oms.gateways.api.names import Asker
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.stream import Stream
+from oms.gateways.api.schema.field_errors import read_json
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.api.stream_end import End
+from oms.gateways.api.streams.stream import Stream
 from oms.gateways.http.console import messages as m
 from oms.gateways.http.console.catalog import Catalog
 from oms.gateways.http.console.changes import DayChanges

@@ -12,8 +12,8 @@ from typing import Final, NamedTuple
 import msgspec
 
 from oms.admin.halt_notes import HALTS
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.text import write_decimal
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.schema.text import write_decimal
 from oms.gateways.api.venue import Venue
 from oms.messages import words
 from oms.messages.directory_parts import RowSelection

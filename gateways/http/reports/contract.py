@@ -12,7 +12,7 @@ import msgspec
 from msgspec import Meta
 
 from oms.gateways.api.calls import NoParameters
-from oms.history.reports import TICKET, Report
+from oms.venue.history.reading.reports import TICKET, Report
 
 PAGE_ROWS: Final = 1_000
 PAGE_ROWS_MAX: Final = 10_000

@@ -11,7 +11,7 @@ from typing import Annotated
 import msgspec
 from msgspec import Meta
 
-from oms.gateways.api.problems import wrong_field
+from oms.gateways.api.schema.problems import wrong_field
 
 _Integer = Annotated[int, Meta(ge=-(1 << 63), le=(1 << 63) - 1)]
 

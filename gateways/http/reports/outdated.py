@@ -8,9 +8,9 @@ import sqlite3
 from datetime import date, timedelta
 from typing import NamedTuple
 
-from oms.history.gaps import MissingDays
-from oms.history.queries.progress import Position
-from oms.history.reports import ADMIN, PROCESSES, TICKET, Report, default_date
+from oms.venue.history.gaps import MissingDays
+from oms.venue.history.queries.progress import Position
+from oms.venue.history.reading.reports import ADMIN, PROCESSES, TICKET, Report, default_date
 
 
 class Present(NamedTuple):

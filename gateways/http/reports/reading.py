@@ -18,19 +18,19 @@ from typing import Final, NamedTuple
 
 import msgspec
 
-from oms.gateways.api.past_days import PastDays
-from oms.gateways.api.problems import Refusal, wrong_field
+from oms.gateways.api.schema.problems import Refusal, wrong_field
+from oms.gateways.api.stored.past_days import PastDays
 from oms.gateways.http.reports.cursors import Cursor
 from oms.gateways.http.reports.outdated import Present, unstored_days
-from oms.history import reports
-from oms.history.cells import Value, formatter
-from oms.history.gaps import MissingDays, history_of
-from oms.history.pages import Page
-from oms.history.queries.progress import Position, position
-from oms.history.reports import Report, Selection
-from oms.history.safe_text import date_text, inert
-from oms.history.store import LAYOUT, has_older_writer, stored_layout
 from oms.messages.views import Directory
+from oms.venue.history.gaps import MissingDays, history_of
+from oms.venue.history.queries.progress import Position, position
+from oms.venue.history.reading import reports
+from oms.venue.history.reading.cells import Value, formatter
+from oms.venue.history.reading.pages import Page
+from oms.venue.history.reading.reports import Report, Selection
+from oms.venue.history.safe_text import date_text, inert
+from oms.venue.history.store import LAYOUT, has_older_writer, stored_layout
 
 READERS_MAX: Final = 2  # The loop's other threads stay free for the lookups of order requests.
 PENDING_MAX: Final = 4

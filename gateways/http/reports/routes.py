@@ -12,14 +12,14 @@ from oms.admin.trading_day import parse_date
 from oms.gateways.api.access import has_right
 from oms.gateways.api.calls import Answer, Call, Document, Route
 from oms.gateways.api.names import Asker
-from oms.gateways.api.problems import Refusal, wrong_field
 from oms.gateways.api.roles import Role, oversees_all, require_role, roles_of
-from oms.gateways.api.text import write_time
+from oms.gateways.api.schema.problems import Refusal, wrong_field
+from oms.gateways.api.schema.text import write_time
 from oms.gateways.http.reports import contract
 from oms.gateways.http.reports.cursors import mark_of, read_cursor
 from oms.gateways.http.reports.outdated import Present
 from oms.gateways.http.reports.reading import PageRead, PageRequest, Reader
-from oms.history.reports import (
+from oms.venue.history.reading.reports import (
     PROCESSES,
     REPORTS,
     STATEMENT,

@@ -1,13 +1,13 @@
 // Starts the console, switches its pages, and handles the keyboard shortcuts.
 import * as account from "./account.js";
-import * as admin from "./admin.js";
+import * as admin from "./admin/admin.js";
 import * as cluster from "./cluster.js";
 import {watchCluster} from "./cluster_poll.js";
 import {forgetInks} from "./draw.js";
 import {ignoreLeftoverFocus} from "./focus.js";
 import {ignoreRepeats} from "./gestures.js";
-import {centerLadder} from "./ladder.js";
-import * as market from "./market.js";
+import {centerLadder} from "./market/ladder.js";
+import * as market from "./market/market.js";
 import * as orders from "./orders.js";
 import {openPasswordDialog} from "./password.js";
 import {followQuotes} from "./reference_data.js";
@@ -16,9 +16,9 @@ import {onSelectionChange} from "./selection.js";
 import {isAwaitingVenue, startSession} from "./session.js";
 import {state} from "./state.js";
 import {paintStatusBar, watchDemo} from "./status_bar.js";
-import {beginOrder, discardChange} from "./ticket.js";
+import {beginOrder, discardChange} from "./market/ticket.js";
 import {keepPastedLinesApart} from "./typed_numbers.js";
-import {closeWatchlist, openWatchlist} from "./watchlist.js";
+import {closeWatchlist, openWatchlist} from "./market/watchlist.js";
 
 const PAGES = {market, orders, account, cluster, admin};
 const PAINT_MS = 100;

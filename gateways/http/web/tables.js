@@ -5,7 +5,7 @@ import {averagePrice, price} from "./prices.js";
 import {cancelAll, cancelOrder} from "./requests.js";
 import {make, put} from "./rows.js";
 import {HISTORY_MAX, instrument, isOpen, isUntriggered, may, openOrders, quote, state} from "./state.js";
-import {beginChange, beginClose} from "./ticket.js";
+import {beginChange, beginClose} from "./market/ticket.js";
 import {clock, localText} from "./venue_time.js";
 import {attributes, inWords, pastVerb, pricing, sideClass, verb} from "./words.js";
 

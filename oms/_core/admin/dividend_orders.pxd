@@ -1,6 +1,6 @@
 """Adjusts open buy orders and stop orders for a cash dividend by lowering their prices.
 
-`lower_orders` runs while the instrument still has its old prices. oms/reference/dividend_orders.py
+`lower_orders` runs while the instrument still has its old prices. oms/reference/admin/dividend_orders.py
 has the rule.
 """
 

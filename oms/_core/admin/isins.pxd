@@ -1,4 +1,4 @@
-"""Sets the ISIN of an instrument (oms/reference/isins.py).
+"""Sets the ISIN of an instrument (oms/reference/admin/isins.py).
 
 Called by the administration and by a restore. No two listed instruments have the same ISIN.
 """

@@ -1,7 +1,7 @@
 """Derives a link's `opened`, `entry_price` and given stop prices, which are called its basis.
 
 A link is a group of linked orders. Its basis is derived when rule version 10 begins, and converted
-after a split. oms/reference/link_basis.py has the rule.
+after a split. oms/reference/admin/link_basis.py has the rule.
 """
 
 from oms._core.admin.split_ratio cimport Split, price_in, valid_in

@@ -1,7 +1,7 @@
 """Lists the live orders of an instrument, and moves them to new prices.
 
 Commands that change all orders of an instrument while it is not trading, such as a split, use this
-file. The orders are listed in the same sequence as by oms/reference/order_list.py.
+file. The orders are listed in the same sequence as by oms/reference/admin/order_list.py.
 """
 
 from libc.stdlib cimport qsort

@@ -1,7 +1,7 @@
 """Applies a command that moves cash or shares at most once for each idempotency key.
 
 Up to rule version 10, the keys are in the ring `state.keyed`. From version 11 on, they are in
-`state.payment_keys`, and the ring is empty. oms/reference/payment_keys.py has the rule.
+`state.payment_keys`, and the ring is empty. oms/reference/admin/payment_keys.py has the rule.
 """
 
 from libc.string cimport memcmp

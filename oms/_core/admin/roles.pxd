@@ -1,6 +1,6 @@
 """Decides which administrative commands a user's role allows in an ACT.
 
-This file changes no state. oms/reference/roles.py has the rule.
+This file changes no state. oms/reference/admin/roles.py has the rule.
 """
 
 from oms._core.layout.types cimport *

@@ -1,4 +1,4 @@
-"""Changes the units of an instrument's prices and quantities (oms/reference/scale_admin.py).
+"""Changes the units of an instrument's prices and quantities (oms/reference/admin/scale_admin.py).
 
 Called by the administration. Promises: money never changes, because the two scales always add up to
 that of money; a change that cannot be exact is refused. Goes through all accounts: an instrument's

@@ -1,7 +1,7 @@
 """Converts a waiting stop order for a split, so that it keeps its meaning.
 
 split.pxd calls this file from rule version 9 on, while the market still has its old prices. It
-changes no state. oms/reference/split_stops.py has the rule.
+changes no state. oms/reference/admin/split_stops.py has the rule.
 """
 
 from oms._core.admin.split_ratio cimport Split, is_in_range, shares_in, valid_in

@@ -1,4 +1,4 @@
-"""Changes tick tables, and which one an instrument follows (oms/reference/ticks.py).
+"""Changes tick tables, and which one an instrument follows (oms/reference/checks/ticks.py).
 
 Called by the administration and by a restore. Promises: a change affects no order; while an
 instrument has orders, its price grid stays as it is.

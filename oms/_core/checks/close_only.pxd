@@ -1,4 +1,4 @@
-"""Decides which orders may only reduce a position. oms/reference/close_only.py has the rule.
+"""Decides which orders may only reduce a position. oms/reference/checks/close_only.py has the rule.
 
 While no daily limit is tripped, no kill switch is on and nothing is restricted, the flag
 `close_only.is_possible` is clear and orders skip these checks. Like the `gate` of an account, the

@@ -1,6 +1,6 @@
 """Finds a request that repeats one within the account's duplicate window.
 
-A request is `count` consecutive records. oms/reference/duplicates.py has the rule.
+A request is `count` consecutive records. oms/reference/checks/duplicates.py has the rule.
 """
 
 from libc.string cimport memset

@@ -1,7 +1,7 @@
 """Decides the price and quantity of an order that enters the book later than its command.
 
 The order still holds its cash or shares. The functions in this file change no state.
-oms/reference/late_checks.py has the rule.
+oms/reference/checks/late_checks.py has the rule.
 """
 
 from oms._core.books.link_table cimport is_leg, link_of

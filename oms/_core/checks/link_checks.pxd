@@ -3,7 +3,7 @@
 Whatever the legs may need is reserved at acceptance, so no leg is rejected later for lack of cash,
 shares or table capacity. The checks change only the used order rates, the list of recent orders and
 the price of an accepted sale. Unlike the checks of a single order, they compute the figures of a
-rejection at once (oms/reference/link_checks.py).
+rejection at once (oms/reference/checks/link_checks.py).
 """
 
 from oms._core.books.link_table cimport (

@@ -1,7 +1,7 @@
 """Computes the cash and shares that linked legs reserve: those of the larger leg, not of both.
 
 Each leg has holds like any other order, and the link adds a correction to them, so that no other
-code depends on whether an order is linked. oms/reference/link_holds.py has the rule.
+code depends on whether an order is linked. oms/reference/checks/link_holds.py has the rule.
 """
 
 from oms._core.books.link_table cimport Holds, Link, entry_slot, leg_slots

@@ -1,6 +1,6 @@
 """Stores the limits that a risk officer has set for an account, from rule version 10 on.
 
-They are kept apart from the default limits. oms/reference/officer_limits.py has the rule.
+They are kept apart from the default limits. oms/reference/checks/officer_limits.py has the rule.
 """
 
 from libc.string cimport memcpy

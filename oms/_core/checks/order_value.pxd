@@ -1,6 +1,6 @@
 """Computes the price at which an order is valued for the limits on order value and exposure.
 
-oms/reference/order_value.py has the rule. This file changes no state of the venue.
+oms/reference/checks/order_value.py has the rule. This file changes no state of the venue.
 """
 
 from oms._core.books.order_book cimport BOOK_BIDS
@@ -110,7 +110,7 @@ cdef inline uint8_t check_order_limits(
     so use the arguments. For a replace that only lowers its order, `is_replace_accepted` has lifted
     the account's limits on size, value and position.
 
-    `_check_order_limits` in oms/reference/risk.py is the counterpart.
+    `_check_order_limits` in oms/reference/checks/risk.py is the counterpart.
     """
     if price * record.order_qty > account.max_order_value:
         return REJECT_VALUE_ABOVE_MAX

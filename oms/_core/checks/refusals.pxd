@@ -3,7 +3,7 @@
 
 Called after an order, a replace or a cancel was refused, so that the checks themselves do not pay
 for it. Promises: changes nothing; `terms` is as the checks have left it
-(oms/reference/refusals.py).
+(oms/reference/checks/refusals.py).
 """
 
 from oms._core.books.order_book cimport BOOK_ASKS, BOOK_BIDS

@@ -1,4 +1,4 @@
-"""Decides the order type of a replacement. oms/reference/replace_type.py has the rule."""
+"""Decides the order type of a replacement. oms/reference/checks/replace_type.py has the rule."""
 
 from oms._core.books.order_pool cimport ORDER_MARKET, ORDER_PEG, ORDER_STOP, Order
 from oms._core.checks.phases cimport waits_for_call

@@ -3,7 +3,7 @@
 Called where stop orders are elected. Promises: a stop price moves only in its order's favor; a
 check of an instrument costs a step for each of its trailing stops, TRAILING_STOPS_MAX at most, and
 nothing in a series of trades that move or reach none of them, except for its first trade
-(oms/reference/stop_terms.py).
+(oms/reference/checks/stop_terms.py).
 """
 
 from oms._core.books.link_table cimport given_stop_of

@@ -3,7 +3,7 @@
 The handlers of requests with a client order ID call this file after they have written
 ORDER_REJECTED and its ORDER_NAME records. The extra record is only written if the user has a
 permission for the existing order's account. No order changes. oms/messages/first_orders.py has the
-layout, and oms/reference/first_orders.py has the rule.
+layout, and oms/reference/events/first_orders.py has the rule.
 """
 
 from libc.string cimport memcpy, memset

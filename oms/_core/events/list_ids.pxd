@@ -2,7 +2,7 @@
 
 The handlers of requests with a client order ID call `add_list_id` only after the request is
 rejected, because it overwrites the request's echo text. It writes no event.
-oms/reference/list_ids.py has the rule.
+oms/reference/events/list_ids.py has the rule.
 """
 
 from libc.string cimport memcmp, memcpy, memset

@@ -2,7 +2,7 @@
 
 The handlers of requests with a client order ID call this file. A replace or a cancel can give an ID
 to another user's order, and the permission that it needed can be withdrawn afterward.
-oms/reference/order_readers.py has the rule.
+oms/reference/events/order_readers.py has the rule.
 """
 
 from oms._core.layout.types cimport *

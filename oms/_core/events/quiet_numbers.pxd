@@ -1,4 +1,4 @@
-"""Tracks which messages of a FIX session are not reports (oms/reference/delivery.py)."""
+"""Tracks which messages of a FIX session are not reports (oms/reference/state/delivery.py)."""
 
 from oms._core.layout.types cimport *
 from oms._core.state.delivery cimport Absence, earlier_positions, last_report

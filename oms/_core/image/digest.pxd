@@ -1,4 +1,4 @@
-"""Hashes the canonical state, in the order of oms/reference/digest.py.
+"""Hashes the canonical state, in the order of oms/reference/image/digest.py.
 
 Called by the engine class (state) and, part by part, by the scrub. Promises: the same value on
 every replica for the same log; no address and no arrangement of a table enters it.

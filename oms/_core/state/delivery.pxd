@@ -1,7 +1,7 @@
 """Keeps a FIX session's undelivered reports when its sequence numbers restart.
 
 Logins, the start of a day and the snapshot use this file from rule version 12 on, and order
-handling does not. oms/reference/delivery.py explains the rule and the fields.
+handling does not. oms/reference/state/delivery.py explains the rule and the fields.
 """
 
 from oms._core.layout.types cimport *

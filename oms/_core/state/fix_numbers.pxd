@@ -1,6 +1,6 @@
 """Decides when a FIX session's sequence numbers restart, from rule version 13 on.
 
-Logins and the start of a day use this file. oms/reference/fix_numbers.py explains the rule and the
+Logins and the start of a day use this file. oms/reference/state/fix_numbers.py explains the rule and the
 fields.
 """
 

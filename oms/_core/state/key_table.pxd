@@ -2,7 +2,7 @@
 
 The queue has the oldest key first. The keys of commands and the keys of each user's ACTs are in
 separate namespaces. An entry of the kind ACT has the ACT's outcome in the fields of a
-`KeyedPosting` (oms/reference/payment_keys.py).
+`KeyedPosting` (oms/reference/admin/payment_keys.py).
 """
 
 from libc.string cimport memset

@@ -1,7 +1,7 @@
 """Books an instrument's later trades and movements again without a busted trade.
 
 One pass corrects all accounts, so the work depends on the number of replayed trades and movements,
-and not on the number of accounts that received shares. oms/reference/bust_replay.py has the rule,
+and not on the number of accounts that received shares. oms/reference/trading/bust_replay.py has the rule,
 which applies from version 11 on.
 """
 

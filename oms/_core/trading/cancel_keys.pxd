@@ -2,7 +2,7 @@
 
 naming.pxd calls these functions before and after it decides on such a request. They write no event,
 and a full table of client order IDs never blocks a request that is not marked as a resend.
-oms/reference/cancel_keys.py has the rule.
+oms/reference/trading/cancel_keys.py has the rule.
 """
 
 from oms._core.events.known_names cimport find_key, make_room_for, new_name

@@ -1,6 +1,6 @@
 """Takes a busted trade out of a position, under rule versions 9 and 10.
 
-oms/reference/cost_replay.py has the rule.
+oms/reference/trading/cost_replay.py has the rule.
 """
 
 from libc.string cimport memset

@@ -1,7 +1,7 @@
 """Measures an account's daily loss from the previous close, from rule version 10 on.
 
 Fills are booked afterward from their events (day_limits.pxd), so that matching is not slowed down.
-oms/reference/day_basis.py has the rule.
+oms/reference/trading/day_basis.py has the rule.
 """
 
 from libc.string cimport memset

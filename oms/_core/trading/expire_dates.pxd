@@ -2,7 +2,7 @@
 
 The handlers of requests with client order IDs and of the change of day call this file. The date is
 stored in the field `number` of the entry for an open order's first client order ID.
-oms/reference/expire_dates.py has the rule.
+oms/reference/trading/expire_dates.py has the rule.
 """
 
 from oms._core.books.order_pool cimport ORDER_NAMED, Order

@@ -1,7 +1,7 @@
 """Accepts or rejects the orders of a link (a group of linked orders), one at a time.
 
 named_links.pxd calls these functions for each order after the checks, so that it can set the
-order's client order ID first. oms/reference/link_entry.py has the rule.
+order's client order ID first. oms/reference/trading/link_entry.py has the rule.
 """
 
 from oms._core.books.link_table cimport (

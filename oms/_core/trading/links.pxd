@@ -2,7 +2,7 @@
 
 To *settle* a link is to apply those effects. Links are settled after each command, each step of an
 uncross, each order that is triggered or released into the book, each repriced pegged order and each
-cancel by the venue. oms/reference/links.py has the rule.
+cancel by the venue. oms/reference/trading/links.py has the rule.
 """
 
 from libc.string cimport memset

@@ -1,7 +1,7 @@
 """Logins and logouts of sessions, and messages that are numbered in their streams.
 
 Called by the dispatcher. Promises: a repeated login changes nothing; a command of a stale
-connection has no effect (oms/reference/sessions.py).
+connection has no effect (oms/reference/state/sessions.py).
 """
 
 from libc.string cimport memcpy, memset

@@ -1,7 +1,7 @@
 """Records what changes a position or its valuation without a trade, from rule version 11 on.
 
 Only administrative commands call this file, so it does not slow down orders and fills.
-oms/reference/movements.py has the rule.
+oms/reference/state/movements.py has the rule.
 """
 
 from libc.string cimport memset

@@ -1,7 +1,7 @@
 """Releases dormant orders, which have waited outside the book, when their time has come.
 
 These are the legs of linked orders whose entry order has ended, and the orders for an auction.
-stops.pxd and the uncross count each release as a step of their work. oms/reference/release.py has
+stops.pxd and the uncross count each release as a step of their work. oms/reference/trading/release.py has
 the rule.
 """
 

@@ -1,6 +1,6 @@
 """Changes the price at which an open sale counts toward the limits on value and exposure.
 
-oms/reference/revaluation.py has the rule.
+oms/reference/trading/revaluation.py has the rule.
 """
 
 from oms._core.books.level_walk cimport LevelWalk, level_next, level_start

@@ -11,8 +11,8 @@ from typing import Final
 from oms.admin.importing.sheet import Sheet, shown
 from oms.admin.names import BLANKS, Names
 from oms.admin.passwords import check_password
-from oms.datafiles.text import DELIMITERS
 from oms.messages import views
+from oms.runtime.datafiles.text import DELIMITERS
 
 _CELL_LENGTH_MAX: Final = 1_024
 _GROUP_DIGITS: Final = 3

@@ -22,9 +22,9 @@ from oms.admin.defined.members import AddTrader
 from oms.admin.importing.sheet import FILE_BYTES_MAX, READ
 from oms.admin.new_names import LIKE_A_DATE
 from oms.admin.samples import random_password
-from oms.datafiles.text import DELIMITERS, cells_of
 from oms.errors import InvalidArgument, StorageError
 from oms.runtime.atomic_files import sync_folder
+from oms.runtime.datafiles.text import DELIMITERS, cells_of
 from oms.runtime.output_files import check_replaceable, replaced_file
 
 _MODE: Final = 0o600

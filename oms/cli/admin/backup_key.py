@@ -14,10 +14,10 @@ from oms.admin import credentials
 from oms.admin.genesis import ADMIN_NAME
 from oms.admin.instruments import UNSIGNED
 from oms.admin.invalid import wrong
-from oms.backup.backup_key import Nodes, create_key
 from oms.cli.admin.administrator import administrator, applied, names_of
 from oms.cli.options import Data
 from oms.config import SettingsError
+from oms.local.backup.backup_key import Nodes, create_key
 from oms.local.venue import LocalVenue
 from oms.messages import admin_commands as ac
 from oms.messages.enums import CredentialKind

@@ -21,8 +21,8 @@ from oms.manual import with_full_paths
 from oms.messages import admin_commands as ac
 from oms.messages.enums import CredentialKind
 from oms.messages.views import UserView
-from oms.transport import feed_file, keys, topics
-from oms.transport.topics import may_read
+from oms.wire.transport import feed_file, keys, topics
+from oms.wire.transport.topics import may_read
 
 app = typer.Typer()
 

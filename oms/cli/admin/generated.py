@@ -19,7 +19,7 @@ from oms.cli.admin import trader_import, user
 from oms.cli.admin.administrator import perform
 from oms.cli.admin.verbs import GROUPS
 from oms.cli.options import Data, declare_parameters
-from oms.datafiles.limits import BeyondLimit, read_line
+from oms.runtime.datafiles.limits import BeyondLimit, read_line
 
 if TYPE_CHECKING:  # as in later.py
     from typer._click.core import Context

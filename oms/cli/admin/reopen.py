@@ -1,6 +1,6 @@
 """`oms admin reopen`: ends the halt with which a restored venue starts.
 
-oms/timetable/reopening.py decides which commands are sent. The restore's record is removed last, so
+oms/venue/timetable/reopening.py decides which commands are sent. The restore's record is removed last, so
 an interrupted run is completed by the next one.
 """
 
@@ -22,12 +22,12 @@ from oms.errors import CommandRejected, VenueUnavailable
 from oms.local.venue import LocalVenue
 from oms.messages.admin_commands import EndDay
 from oms.messages.views import Directory, InstrumentView
-from oms.timetable import reopening
-from oms.timetable.keeper import LookAgain, read_venue_day
-from oms.timetable.kept_phases import KeptPhases, own_phase
-from oms.timetable.reopening import FormerPhase, Reopening
-from oms.timetable.timetable import Timetable
-from oms.timetable.timetable_file import read_timetable, suspension
+from oms.venue.timetable import reopening
+from oms.venue.timetable.keeper import LookAgain, read_venue_day
+from oms.venue.timetable.kept_phases import KeptPhases, own_phase
+from oms.venue.timetable.reopening import FormerPhase, Reopening
+from oms.venue.timetable.timetable import Timetable
+from oms.venue.timetable.timetable_file import read_timetable, suspension
 
 _READ: Final = "docs/backup.md, Restore a backup"
 

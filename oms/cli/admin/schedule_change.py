@@ -21,9 +21,9 @@ from oms.messages.enums import HaltRank
 from oms.messages.rule_versions import RULES_LASTING_HALTS
 from oms.messages.views import Directory
 from oms.runtime.atomic_files import write_whole
-from oms.timetable.missing_commands import cuts_day_short, resuming
-from oms.timetable.timetable import Timetable
-from oms.timetable.timetable_file import (
+from oms.venue.timetable.missing_commands import cuts_day_short, resuming
+from oms.venue.timetable.timetable import Timetable
+from oms.venue.timetable.timetable_file import (
     READ,
     change_mark,
     followed,

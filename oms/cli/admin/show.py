@@ -26,13 +26,13 @@ from oms.cli.admin.generated import Values, command_function
 from oms.cli.admin.risk_tables import day_limit_rows, limits_rows, risk_tables
 from oms.cli.options import Json
 from oms.cli.tables import print_tables, table
-from oms.history.amount_texts import AmountTexts
-from oms.history.log_header import ScaledUnits
 from oms.messages import views
 from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import OrdType, Side, TimeInForce, Trigger
 from oms.messages.queue_places import PEGS
 from oms.messages.trails import percent_of
+from oms.venue.history.amount_texts import AmountTexts
+from oms.venue.history.log_header import ScaledUnits
 
 _RISK: Final = (  # The fields of an account in `show risk --json`.
     "account_id", "is_killed", "max_order_qty", "max_order_value", "long_limit", "short_limit",

@@ -33,8 +33,8 @@ from oms.messages.link import GetDirectory, Status, log_time_ns
 from oms.messages.views import Directory
 from oms.runtime.atomic_files import atomic_file, write_whole
 from oms.service import installed
-from oms.timetable.timetable import Change, Timetable
-from oms.timetable.timetable_file import END, READ, UNCHANGED, read_timetable, suspension
+from oms.venue.timetable.timetable import Change, Timetable
+from oms.venue.timetable.timetable_file import END, READ, UNCHANGED, read_timetable, suspension
 
 _SHOWN: Final = 8  # changes: those of a day, and the next day's first ones
 _ANSWER_S: Final = 5.0

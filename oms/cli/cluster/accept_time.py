@@ -10,7 +10,7 @@ from oms.cli.cluster.probes import simultaneous_statuses
 from oms.cli.options import Data
 from oms.cli.texts import say
 from oms.errors import CommandRejected, OutcomeUnknown, VenueUnavailable
-from oms.local.health_clocks import duration, host_time_text, nodes_to_accept
+from oms.local.health.clocks import duration, host_time_text, nodes_to_accept
 from oms.local.venue import LocalVenue
 from oms.messages import link
 

@@ -11,11 +11,11 @@ from typing import Final
 from oms.admin.names import BLANKS
 from oms.admin.session import AdminSession
 from oms.bounds import EVENT_BYTES
-from oms.local.health_finding import Finding
+from oms.local.health.finding import Finding
 from oms.messages import link, views
 from oms.messages.enums import EventKind, Phase
 from oms.messages.event_records import unpack_event
-from oms.transport import topics
+from oms.wire.transport import topics
 
 _PERIODS: Final = 4  # An auction, its extension and one further auction are normal after a jump.
 _PAGE_EVENTS: Final = 256  # One response of a node has room for these.

@@ -19,7 +19,7 @@ from oms.cli.cluster import grpc_health
 from oms.config import TLS_RELOAD_FAILED, SettingsError
 from oms.datadir import listening
 from oms.datadir.folder import DataFolder, GatewayAddress, settings_in_force
-from oms.local.health import ServedCertificate, certificate_complaint
+from oms.local.health.verdict import ServedCertificate, certificate_complaint
 
 ANSWER_S: Final = 5.0  # A gateway without TLS rejects the handshake immediately.
 

@@ -11,11 +11,11 @@ from oms.datadir.restored_files import RESTORED
 from oms.local.gateway_files import API_PROTOCOLS, SCHEDULE_FILES
 from oms.local.gateway_hosts import NewFolder
 from oms.local.new_venue import GENESIS
+from oms.local.resize.files import NEW_NODES, RESIZES_FILE, report_file
 from oms.local.site import gateways_by_folder
-from oms.resize.files import NEW_NODES, RESIZES_FILE, report_file
-from oms.transport import keys
-from oms.transport.administering_keys import key_name
-from oms.transport.published_keys import CLUSTER_FILE
+from oms.wire.transport import keys
+from oms.wire.transport.administering_keys import key_name
+from oms.wire.transport.published_keys import CLUSTER_FILE
 
 
 def copies(made: NewFolder) -> list[str]:

@@ -14,7 +14,7 @@ from oms.datadir import listening
 from oms.datadir.cluster_file import ClusterFile, read_cluster
 from oms.datadir.ports import answered
 from oms.local.gateway_hosts import NewFolder
-from oms.transport import keys
+from oms.wire.transport import keys
 
 
 def responding_processes(cluster: ClusterFile) -> list[str]:

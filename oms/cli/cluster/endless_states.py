@@ -9,7 +9,7 @@ from typing import Final
 
 from oms.admin.names import BLANKS
 from oms.admin.trading_day import NS, date_of
-from oms.local.health_finding import Finding
+from oms.local.health.finding import Finding
 from oms.messages import views
 from oms.messages.enums import Phase
 

@@ -24,7 +24,7 @@ from oms.local.site import (
 )
 from oms.manual import with_full_paths
 from oms.runtime.atomic_files import write_whole
-from oms.timetable.first_schedule import SCHEDULE_FILE
+from oms.venue.timetable.first_schedule import SCHEDULE_FILE
 
 app = typer.Typer()
 

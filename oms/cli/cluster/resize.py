@@ -1,4 +1,4 @@
-"""`oms cluster resize`: changes the number of nodes of a stopped venue (oms/resize/README.md).
+"""`oms cluster resize`: changes the number of nodes of a stopped venue (oms/local/resize/README.md).
 
 The kind of directory selects the command's part: a venue on one host is resized at once, the
 operator's directory coordinates several hosts, and each of those hosts follows the operator.
@@ -17,13 +17,13 @@ from oms.datadir import reserved_cores
 from oms.datadir.cluster_file import read_cluster
 from oms.datadir.folder import REPLACING_FILE, DataFolder, open_folder, open_unchecked
 from oms.local.replacement import SET_ASIDE
+from oms.local.resize import files, plan, several_hosts
+from oms.local.resize.directory import Directory
+from oms.local.resize.one_host import resize_one_host
+from oms.local.resize.plan import Decision, Resize, rejected
+from oms.local.resize.request import Request
 from oms.local.site import parse
 from oms.local.venue import LocalVenue
-from oms.resize import files, plan, several_hosts
-from oms.resize.directory import Directory
-from oms.resize.one_host import resize_one_host
-from oms.resize.plan import Decision, Resize, rejected
-from oms.resize.request import Request
 
 app = typer.Typer()
 

@@ -20,15 +20,15 @@ from oms.datadir import listening
 from oms.datadir.folder import DataFolder
 from oms.datadir.processes import COMPANIONS, HISTORY, TIMETABLE
 from oms.errors import CommandRejected, InvalidConfiguration, VenueUnavailable
-from oms.local.health import LAG_MAX, Health, Verdict
-from oms.local.health_clocks import clock_differs
-from oms.local.health_releases import RAISE_RULES
+from oms.local.health.clocks import clock_differs
+from oms.local.health.releases import RAISE_RULES
+from oms.local.health.verdict import LAG_MAX, Health, Verdict
 from oms.local.venue import LocalVenue
 from oms.messages.link import Status
-from oms.node import kept_time
 from oms.runtime.atomic_files import write_whole
 from oms.runtime.system import is_listening
 from oms.service import installed
+from oms.venue.node.clocks import kept_time
 
 TIMEOUT_S: Final = 120.0  # for each step
 SETTLE_S: Final = 5.0  # for the first health check, because a busy node may miss one request

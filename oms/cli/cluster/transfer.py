@@ -10,11 +10,11 @@ from oms.admin.requests import NoAnswer, NodeRequests, NotTheLeader, RequestRefu
 from oms.cli.options import Data, Json
 from oms.config import SettingsError
 from oms.errors import CommandRejected, OutcomeUnknown
-from oms.local.health import leader_of
+from oms.local.health.verdict import leader_of
 from oms.local.venue import LocalVenue
 from oms.local.venue_host import check_majority
 from oms.messages import link
-from oms.replication.handover import CANNOT_LEAD
+from oms.venue.replication.handover import CANNOT_LEAD
 
 STATUS_S: Final = 1.0
 POLL_S: Final = 0.05

@@ -12,9 +12,9 @@ from pathlib import Path
 from oms.cli.fix.messages import FixMessage, Speaker
 from oms.messages.delivery import FIRST_CARRIED
 from oms.messages.event_records import unpack_event
-from oms.node.event_file import EventFile, archived
-from oms.node.previous_day import index_day
-from oms.node.session_streams import FileStreams, Run, read_carried, runs_before
+from oms.venue.node.events.event_file import EventFile, archived
+from oms.venue.node.events.previous_day import index_day
+from oms.venue.node.events.session_streams import FileStreams, Run, read_carried, runs_before
 
 
 class CarriedMessages:

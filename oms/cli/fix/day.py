@@ -17,14 +17,14 @@ from oms.cli.fix.carried import CarriedMessages
 from oms.cli.fix.messages import FixMessage, Listener, Logons, Parties, Speaker
 from oms.cli.log.directory import RECORDS, Rescaled, open_log, rescalings
 from oms.errors import InvalidArgument
-from oms.link.directory import DirectoryIndex
 from oms.messages import views
 from oms.messages.enums import CommandKind, EventKind
 from oms.messages.event_records import lead_of, place_of, unpack_event
 from oms.messages.record_fields import command_fields
 from oms.messages.records import BATCH_HEADER, LAYOUTS
-from oms.node.event_file import EventFile, read_archived
-from oms.node.snapshot_shelf import NodeFolder
+from oms.venue.link.directory import DirectoryIndex
+from oms.venue.node.events.event_file import EventFile, read_archived
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder
 
 _SEQ_AT: Final = place_of("event_seq") // 8  # in words
 _SESSION_AT: Final = place_of("session_id") // 4

@@ -8,7 +8,7 @@ import msgspec
 
 from oms.cli.fix.names import MEANINGS
 from oms.cli.line_times import LineTimes
-from oms.history.safe_text import plain
+from oms.venue.history.safe_text import plain
 
 _SOH: Final = "\x01"
 

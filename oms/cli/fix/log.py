@@ -30,12 +30,12 @@ from oms.config.fix_file import read_fix_settings
 from oms.datadir.folder import open_folder, settings_in_force
 from oms.errors import InvalidArgument
 from oms.gateways.fix.listing import Listing
-from oms.history.recent_results import RecentResults
-from oms.history.safe_text import date_text, utc_text
 from oms.messages import views
 from oms.messages.enums import FixVersion, Protocol
 from oms.messages.fix_versions import parse_version
-from oms.node.event_file import EventFile
+from oms.venue.history.recent_results import RecentResults
+from oms.venue.history.safe_text import date_text, utc_text
+from oms.venue.node.events.event_file import EventFile
 from oms.wire.fix import Field
 
 _READ: Final = "docs/logs.md, FIX messages"

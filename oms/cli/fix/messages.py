@@ -25,12 +25,12 @@ from oms.gateways.fix.request_terms import ON_CLOSE_42, ORD_TYPE_OF, TIME_OF
 from oms.gateways.fix.texts import wording_at
 from oms.gateways.fix.translate import ALL_ORDERS, LIST_NAME, LOOKUP_NAME, QUESTION_MARK
 from oms.gateways.fix.versions import BEGIN_STRINGS, VERSIONS
-from oms.link.directory import DirectoryIndex
 from oms.messages.enums import EventKind, FixVersion
 from oms.messages.event_records import pick
 from oms.messages.party_fields import read_parties
 from oms.messages.record_fields import CommandText, Value
 from oms.messages.views import SessionView
+from oms.venue.link.directory import DirectoryIndex
 from oms.wire.fix import Field, encode
 from oms.wire.fix_values import write_decimal, write_time
 

@@ -21,7 +21,7 @@ from oms.config.fix_file import has_wire_log, read_fix_settings
 from oms.datadir.folder import open_unchecked
 from oms.datadir.wire_log import SUFFIX, Entry, read_entries
 from oms.errors import InvalidArgument
-from oms.history.safe_text import plain
+from oms.venue.history.safe_text import plain
 
 _READ: Final = "docs/fix-testing.md, The wire log"
 _DIGITS_MAX: Final = 18  # of a MsgSeqNum that is shown as a number

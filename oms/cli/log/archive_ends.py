@@ -9,8 +9,8 @@ from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
 
-from oms.node.event_file import EventFile, archived, seq_at
-from oms.node.log_replay import Difference, starts_a_day
+from oms.venue.node.events.event_file import EventFile, archived, seq_at
+from oms.venue.node.recovery.log_replay import Difference, starts_a_day
 
 
 class ArchiveEnds:

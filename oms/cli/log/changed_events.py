@@ -8,11 +8,11 @@ import contextlib
 from pathlib import Path
 from typing import NamedTuple
 
-from oms.node import day_checksum
-from oms.node.event_file import CRC_RECORDS, EventFile
-from oms.node.rejections import EventsDamaged
-from oms.node.snapshot_shelf import NodeFolder
-from oms.replication import snapshot_file
+from oms.venue.node.events import day_checksum
+from oms.venue.node.events.event_file import CRC_RECORDS, EventFile
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder
+from oms.venue.node.rejections import EventsDamaged
+from oms.venue.replication import snapshot_file
 
 
 class _Checksum(NamedTuple):

@@ -17,12 +17,12 @@ from oms.local.venue import LocalVenue
 from oms.messages import link, views
 from oms.messages.enums import CommandKind, EventKind
 from oms.messages.event_records import unpack_event
-from oms.node import skip_orders, snapshot_shelf
-from oms.node.engine import make_engine
-from oms.node.event_file import AllEvents
-from oms.node.log_replay import LogReplay
-from oms.node.snapshot_shelf import NodeFolder
-from oms.replication.journal_reader import JournalReader
+from oms.venue.node.engine import make_engine
+from oms.venue.node.events.event_file import AllEvents
+from oms.venue.node.recovery import skip_orders, snapshot_shelf
+from oms.venue.node.recovery.log_replay import LogReplay
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder
+from oms.venue.replication.journal_reader import JournalReader
 
 ANSWER_S: Final = 1.0
 RECORDS: Final = 8_192  # read at once

@@ -20,18 +20,18 @@ from oms.cli.report.places import doubt
 from oms.cli.texts import say
 from oms.config import SettingsError
 from oms.errors import InvalidArgument
-from oms.history.log_files import numbered
-from oms.history.safe_text import local_text, plain
 from oms.local.node_folders import chosen_nodes
 from oms.messages.record_fields import CommandText, batch_commands, batch_summary
-from oms.node import skip_orders, snapshot_shelf
-from oms.node.engine import make_engine
-from oms.node.event_file import AllEvents
-from oms.node.log_replay import Difference, LogReplay
-from oms.node.snapshot_shelf import NodeFolder
-from oms.replication.errors import JournalDamagedError
-from oms.replication.journal_reader import JournalEntry, JournalReader
 from oms.runtime.output_files import new_file
+from oms.venue.history.log_files import numbered
+from oms.venue.history.safe_text import local_text, plain
+from oms.venue.node.engine import make_engine
+from oms.venue.node.events.event_file import AllEvents
+from oms.venue.node.recovery import skip_orders, snapshot_shelf
+from oms.venue.node.recovery.log_replay import Difference, LogReplay
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder
+from oms.venue.replication.errors import JournalDamagedError
+from oms.venue.replication.journal_reader import JournalEntry, JournalReader
 
 _READ = "docs/logs.md, Inspect and verify the log"
 _encode = msgspec.json.Encoder().encode

@@ -11,7 +11,6 @@ from typing import Final, NamedTuple
 import msgspec
 
 from oms.bounds import PER_SHARE_SCALE
-from oms.history.safe_text import inert, plain, utc_text
 from oms.messages import views, words
 from oms.messages.corporate_actions import action_at, payment_at
 from oms.messages.decimals import SCALE, decimal_text, price_text, quantity_text
@@ -24,6 +23,7 @@ from oms.messages.refusals import refusal_at
 from oms.messages.sent_quantity import sent_quantity
 from oms.messages.trips import is_canceled_by_limit, trip_at
 from oms.messages.words import Words
+from oms.venue.history.safe_text import inert, plain, utc_text
 
 _K = EventKind
 ORDERS: Final = {

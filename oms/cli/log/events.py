@@ -22,11 +22,11 @@ from oms.cli.log.event_lines import FILLS, WORDS, EventLine, LogNames, event_lin
 from oms.cli.log.node_choice import best_day_file
 from oms.cli.options import Folder, JsonLines, NodeOfOutputs, with_options
 from oms.cli.texts import say
-from oms.history.safe_text import date_text
 from oms.messages import views
 from oms.messages.enums import EventKind
 from oms.messages.event_records import place_of, unpack_event, whole_end
-from oms.node.event_file import EventFile
+from oms.venue.history.safe_text import date_text
+from oms.venue.node.events.event_file import EventFile
 
 _DAY_STARTED: Final = int(EventKind.DAY_STARTED)
 # Where numbers stand in a record: in words of 8 bytes, then of 4.

@@ -15,12 +15,12 @@ from oms.cli.log.directory import directory_of, is_unconfirmed, open_log, runnin
 from oms.cli.texts import say
 from oms.config import SettingsError
 from oms.errors import InvalidArgument, StorageError
-from oms.history.safe_text import date_text
 from oms.local.node_folders import chosen_nodes, present_nodes
 from oms.messages import link, views
-from oms.node.event_file import EventFile, archived
-from oms.node.snapshot_shelf import NodeFolder
-from oms.replication.journal_reader import JournalReader
+from oms.venue.history.safe_text import date_text
+from oms.venue.node.events.event_file import EventFile, archived
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder
+from oms.venue.replication.journal_reader import JournalReader
 
 # A node writes its events within 0.1 s or so. If all take longer, the events written so far are
 # printed.

@@ -22,12 +22,12 @@ from oms.datadir.folder import is_of_several
 from oms.errors import CommandRejected
 from oms.local.node_folders import chosen_nodes
 from oms.messages.records import BATCH_HEADER
-from oms.node import skip_orders
-from oms.node.apply_note import read_progress
-from oms.node.skip_orders import HASH_DIGITS, SkipOrder
-from oms.node.snapshot_shelf import NodeFolder, stopped
-from oms.replication import snapshot_file
-from oms.replication.errors import JournalDamagedError
+from oms.venue.node.recovery import skip_orders
+from oms.venue.node.recovery.apply_note import read_progress
+from oms.venue.node.recovery.skip_orders import HASH_DIGITS, SkipOrder
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder, stopped
+from oms.venue.replication import snapshot_file
+from oms.venue.replication.errors import JournalDamagedError
 
 _READ: Final = "docs/trouble.md, A log entry crashes the nodes"
 

@@ -27,14 +27,14 @@ from oms.cli.report.places import (
 from oms.cli.report.reports import Day, Form, Out, form_for
 from oms.cli.report.tables import description_of, entries_with_progress, log_of, log_progress
 from oms.cli.texts import say
-from oms.history.cells import Holds, Value
-from oms.history.described import described, with_price_factor
-from oms.history.gaps import MissingDays
-from oms.history.replaying import existing_entries
-from oms.history.reports import Report
 from oms.messages.decimals import SCALE
 from oms.messages.enums import EventKind
 from oms.messages.records import BATCH_HEADER
+from oms.venue.history.gaps import MissingDays
+from oms.venue.history.reading.cells import Holds, Value
+from oms.venue.history.reading.described import described, with_price_factor
+from oms.venue.history.reading.reports import Report
+from oms.venue.history.replaying import existing_entries
 
 LEVELS_MAX: Final = 100
 _EVERY: Final = re.compile(r"([1-9]\d{0,5})(ms|s|m|h)")

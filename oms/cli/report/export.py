@@ -7,12 +7,12 @@ from oms.cli.report.interrupts import NOTHING_WRITTEN, interruptible
 from oms.cli.report.output import output, require_pyarrow
 from oms.cli.report.selection import Catalog, Filters, period_note, selection
 from oms.cli.texts import say
-from oms.history.described import changes_rows, described
-from oms.history.export.reading import read_log
-from oms.history.log_files import LogFile
-from oms.history.reports import REPORTS
-lazy from oms.history.export.columns import Columns
-lazy from oms.history.parquet import parquet_writer
+from oms.venue.history.export.reading import read_log
+from oms.venue.history.log_files import LogFile
+from oms.venue.history.reading.described import changes_rows, described
+from oms.venue.history.reading.reports import REPORTS
+lazy from oms.venue.history.export.columns import Columns
+lazy from oms.venue.history.reading.parquet import parquet_writer
 
 
 class NeedsTablesError(Exception):

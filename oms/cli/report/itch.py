@@ -27,11 +27,11 @@ from oms.cli.report.places import (
 )
 from oms.cli.report.reports import Day
 from oms.cli.report.tables import description_of, entries_with_progress, log_of, log_progress
-from oms.history.gaps import MissingDays
-from oms.history.replaying import existing_entries
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_event
-from oms.node.symbols import Symbols
+from oms.venue.history.gaps import MissingDays
+from oms.venue.history.replaying import existing_entries
+from oms.venue.node.symbols import Symbols
 from oms.wire.itch_stream import ItchStream
 
 app = typer.Typer()

@@ -11,10 +11,10 @@ from pathlib import Path
 from typing import Final
 
 from oms.cli.progress import progress
-from oms.history.keeper_presence import is_kept
-from oms.history.older_rows import awaits_replay
-from oms.history.store import LAYOUT, Store, is_older, layout_of
 from oms.local.companions.log_source import VenueLog
+from oms.venue.history.keeper_presence import is_kept
+from oms.venue.history.store import LAYOUT, Store, is_older, layout_of
+from oms.venue.history.writing.older_rows import awaits_replay
 
 STUCK_S: Final = 3.0  # `history` commits the balances about once a second.
 _POLL_S: Final = 0.02

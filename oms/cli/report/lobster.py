@@ -14,7 +14,7 @@ from oms.cli.report.itch import write_day
 from oms.cli.report.output import output
 from oms.cli.report.places import Data, File, Partial, ReportPaths
 from oms.cli.report.reports import Day
-from oms.replay import itch
+from oms.replay.formats import itch
 from oms.replay.lobster import NS, Kind, Messages
 
 LEVELS_MAX: Final = 1_000

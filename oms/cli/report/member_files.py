@@ -18,9 +18,9 @@ from urllib.parse import quote
 
 from oms.cli.report.output import FORMS, Rows, output
 from oms.cli.report.places import wrong
-from oms.history.cells import Holds, Value
-from oms.history.queries.reference_data import member_accounts
-from oms.history.reports import STATEMENT, Report, Selection, rows
+from oms.venue.history.queries.reference_data import member_accounts
+from oms.venue.history.reading.cells import Holds, Value
+from oms.venue.history.reading.reports import STATEMENT, Report, Selection, rows
 
 FEES: Final = Report(
     {

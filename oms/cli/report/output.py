@@ -20,10 +20,10 @@ import msgspec
 from oms.admin.trading_day import zone
 from oms.cli.report.places import wrong
 from oms.cli.texts import say
-from oms.history.cells import Holds, Value, formatter
-from oms.history.reports import Report
-from oms.history.safe_text import inert, plain
 from oms.runtime.output_files import new_file
+from oms.venue.history.reading.cells import Holds, Value, formatter
+from oms.venue.history.reading.reports import Report
+from oms.venue.history.safe_text import inert, plain
 
 TABLE_ROWS_MAX: Final = 10_000  # a table is aligned in memory; longer reports: csv or json
 ROWS_AT_ONCE: Final = 65_536  # in a batch of Parquet
@@ -128,7 +128,7 @@ def require_pyarrow() -> None:
 
 def _write_parquet(file: TextIO, asked: Report, found: Rows) -> None:
     require_pyarrow()
-    from oms.history.parquet import columns_of, parquet_writer
+    from oms.venue.history.reading.parquet import columns_of, parquet_writer
 
     with parquet_writer(file.buffer, asked) as write:
         while columns := columns_of(asked.columns.values(), islice(found, ROWS_AT_ONCE)):

@@ -13,12 +13,12 @@ from oms.cli.texts import say
 from oms.config import SettingsError
 from oms.datadir.folder import VENUE_FILE, open_unchecked, read_venue
 from oms.errors import InvalidArgument, StorageError
-from oms.history import damage_mark, gaps
-from oms.history.gaps import MissingDays
-from oms.history.log_header import Description
-from oms.history.reports import Report
-from oms.history.safe_text import date_text
-from oms.history.store import FILE, tables_of
+from oms.venue.history import damage_mark, gaps
+from oms.venue.history.gaps import MissingDays
+from oms.venue.history.log_header import Description
+from oms.venue.history.reading.reports import Report
+from oms.venue.history.safe_text import date_text
+from oms.venue.history.store import FILE, tables_of
 
 _READ: Final = "docs/reports.md"
 

@@ -16,13 +16,13 @@ from oms.cli.report.interrupts import exiting_at_signal
 from oms.cli.report.places import Data, Partial, ReportPaths, Where, path_of, warn_of
 from oms.cli.texts import say
 from oms.errors import InvalidArgument, InvalidConfiguration
-from oms.history.postgres.errors import cannot_export
-from oms.history.store import is_older
 from oms.runtime import hangup
+from oms.venue.history.postgres.errors import cannot_export
+from oms.venue.history.store import is_older
 lazy from oms.cli.report.postgres_follow import keep_copying
 lazy from oms.cli.report.tables import for_reading
-lazy from oms.history.postgres.connection import Connection
-lazy from oms.history.postgres.copying import copy_batch
+lazy from oms.venue.history.postgres.connection import Connection
+lazy from oms.venue.history.postgres.copying import copy_batch
 
 app = typer.Typer()
 

@@ -16,14 +16,14 @@ from oms.cli.report.interrupts import exiting_at_signal
 from oms.config import METRICS_ANYWHERE
 from oms.datadir import reserved_cores
 from oms.errors import QuorateError
-from oms.history.postgres.connection import Connection
-from oms.history.postgres.copying import Step, copy_batch
-from oms.history.postgres.errors import NotPermitted, SchemaMissing, Unavailable
 from oms.local.companions.log_source import VenueLog
-from oms.metrics import counted_log
-from oms.metrics.counted_log import CountedLog
-from oms.metrics.server import MetricsServer
-from oms.metrics.sheet import Sheet
+from oms.venue.history.postgres.connection import Connection
+from oms.venue.history.postgres.copying import Step, copy_batch
+from oms.venue.history.postgres.errors import NotPermitted, SchemaMissing, Unavailable
+from oms.venue.metrics import counted_log
+from oms.venue.metrics.counted_log import CountedLog
+from oms.venue.metrics.server import MetricsServer
+from oms.venue.metrics.sheet import Sheet
 
 PAUSE_S: Final = 0.2
 RETRY_S: Final = 1.0

@@ -34,14 +34,21 @@ from oms.cli.report.selection import Filters, catalog_of, period_note, selection
 from oms.cli.report.spool import spooled_output
 from oms.cli.texts import say
 from oms.errors import StorageError
-from oms.history.cells import Value
-from oms.history.checks import AS_WRITTEN, CHECKS, damaged, faults
-from oms.history.described import described, stored_description
-from oms.history.gaps import missing_days
-from oms.history.queries.progress import covered_dates
-from oms.history.reports import REPORTS, STATEMENT, Report, missing, order_selection, rows
-from oms.history.safe_text import date_text
-from oms.history.store import DamagedStateError, Store, is_older
+from oms.venue.history.checks import AS_WRITTEN, CHECKS, damaged, faults
+from oms.venue.history.gaps import missing_days
+from oms.venue.history.queries.progress import covered_dates
+from oms.venue.history.reading.cells import Value
+from oms.venue.history.reading.described import described, stored_description
+from oms.venue.history.reading.reports import (
+    REPORTS,
+    STATEMENT,
+    Report,
+    missing,
+    order_selection,
+    rows,
+)
+from oms.venue.history.safe_text import date_text
+from oms.venue.history.store import DamagedStateError, Store, is_older
 
 FAULTS_SHOWN: Final = 5
 # These reports need no database to be written from a log file to Parquet.

@@ -6,9 +6,9 @@ from typing import NamedTuple
 from oms.admin.suggestions import there_are
 from oms.cli.dates import trading_date
 from oms.cli.report.places import wrong
-from oms.history.queries.reference_data import account_names, symbols
-from oms.history.reports import Report, Selection, complete_period, default_date
-from oms.history.safe_text import date_text
+from oms.venue.history.queries.reference_data import account_names, symbols
+from oms.venue.history.reading.reports import Report, Selection, complete_period, default_date
+from oms.venue.history.safe_text import date_text
 
 
 class Filters(NamedTuple):

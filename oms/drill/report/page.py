@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from html import escape
 from typing import Final
 
-from oms.chaos.report_page import STYLE
+from oms.check.chaos.report_page import STYLE
 from oms.drill.report.chart import charts
 from oms.drill.report.content import NO_PROBE, UNSUPPORTED, Entry, Report, ScenarioReport
 

@@ -16,8 +16,8 @@ import numpy as np
 from oms.lab.backtest.gaps import Silences
 from oms.replay.halts import held_blocks
 from oms.replay.lobster import HALTED, NS, RESUMED, Kind, Messages
-from oms.replay.packets import Integers
 from oms.replay.recording import Recording
+from oms.replay.sending.packets import Integers
 
 CURRENT_NS_MIN: Final = NS  # The last book before a silence can be traded for at least this long.
 AFTER_END_NS_MAX: Final = 60 * NS  # The very last book can be traded for at most this long.

@@ -12,8 +12,8 @@ from typing import Final
 import numpy as np
 
 from oms.replay.lobster import NS
-from oms.replay.packets import Integers
 from oms.replay.recording import Recording
+from oms.replay.sending.packets import Integers
 
 _BLOCK: Final = 1 << 16  # The number of times that are examined at once.
 

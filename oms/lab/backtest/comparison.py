@@ -20,9 +20,9 @@ from oms.messages.enums import EventKind
 from oms.messages.reasons import RejectReason
 from oms.replay.alarms import Alarm
 from oms.replay.lobster import UNKNOWN_QUOTE, Kind
-from oms.replay.packets import Integers
 from oms.replay.progress import Bar, no_bar
 from oms.replay.recording import Recording
+from oms.replay.sending.packets import Integers
 
 BLOCK_BYTES: Final = STEP.itemsize << 15  # played at once, which bounds the events in memory
 _BEST: Final = ("bid", "bid_size", "ask", "ask_size")

@@ -30,11 +30,11 @@ from oms.lab.backtest.timeline import timelines_of
 from oms.lab.venue import START_NS
 from oms.replay import recording, synthetic
 from oms.replay.dating import place_on
-from oms.replay.frames import Frame, is_frame
 from oms.replay.lobster import NS
 from oms.replay.progress import Bar
 from oms.replay.recording import Recording
 from oms.replay.rescaling import with_increments
+from oms.replay.tables.frames import Frame, is_frame
 
 SYMBOL: Final = "AAPL"  # for files without a symbol
 MADE_UP: Final = 20_000  # generated messages without a file

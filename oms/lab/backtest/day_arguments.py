@@ -9,8 +9,8 @@ from oms.config import SettingsError
 from oms.errors import InvalidArgument
 from oms.messages.decimals import in_own_context
 from oms.replay.conversions import Options
-from oms.replay.frames import is_frame
 from oms.replay.scaling import Increments, stated_increments
+from oms.replay.tables.frames import is_frame
 
 _FEE_STEP: Final = Decimal("0.001")  # in basis points
 _FLOAT_ERROR: Final = Decimal("1e-12")  # as in 0.30000000000000004

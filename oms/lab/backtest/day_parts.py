@@ -5,13 +5,13 @@ from typing import NamedTuple
 
 from oms._core.engine import Tape
 from oms.config import VenueConfig
-from oms.history.log_header import Description
 from oms.lab.backtest.day_venue import DayInstrument
 from oms.lab.backtest.terms import Terms
 from oms.lab.backtest.timeline import Timeline
 from oms.lab.backtest.undisturbed import Undisturbed
 from oms.lab.venue import Venue
 from oms.replay.units import Units
+from oms.venue.history.log_header import Description
 
 
 class DayParts(NamedTuple):

@@ -9,7 +9,6 @@ from typing import Protocol
 import numpy as np
 
 from oms.bounds import EVENT_BYTES
-from oms.history.contract_values import CONTRACT_DECIMALS
 from oms.lab.backtest.agreement import Agreement
 from oms.lab.backtest.day_state import DayState
 from oms.lab.backtest.outcomes import Outcomes
@@ -23,8 +22,9 @@ from oms.messages.event_records import unpack_event
 from oms.messages.printing import object_text
 from oms.messages.trips import trip_at
 from oms.messages.words import EXACT_REFUSALS
-from oms.replay.packets import Integers
+from oms.replay.sending.packets import Integers
 from oms.replay.units import Units, decimal_text
+from oms.venue.history.contract_values import CONTRACT_DECIMALS
 lazy from oms.lab.backtest.run import Run
 
 

@@ -9,7 +9,6 @@ from typing import Final
 import numpy as np
 
 from oms.errors import InvalidArgument
-from oms.history.contract_values import BPS
 from oms.lab.backtest.closures import CURRENT_NS_MIN
 from oms.lab.backtest.day_state import DayState
 from oms.lab.backtest.day_venue import DayInstrument
@@ -17,9 +16,10 @@ from oms.lab.backtest.valuation import Contract
 from oms.lab.performance import CANCELED, is_self_trade
 from oms.lab.tape import Rows
 from oms.messages.enums import TimeInForce
-from oms.replay.columns import Mask
 from oms.replay.edges import edge_prices, is_beyond_edge
-from oms.replay.packets import Integers
+from oms.replay.sending.packets import Integers
+from oms.replay.tables.columns import Mask
+from oms.venue.history.contract_values import BPS
 
 SAME_MOMENT_NS: Final = (
     1_000_000  # The entries of one change of the phase follow each other closely.

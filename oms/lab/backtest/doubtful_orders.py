@@ -14,8 +14,8 @@ from oms.lab.backtest.valuation import Contract
 from oms.lab.performance import CANCELED, OPEN, REJECTED
 from oms.lab.tape import Rows
 from oms.messages.enums import EventKind, OrdType
-from oms.replay.columns import Mask
-from oms.replay.table import Floats
+from oms.replay.tables.columns import Mask
+from oms.replay.tables.table import Floats
 
 PRICE_RATIO_MAX: Final = 2  # A limit further through the market suggests a wrong unit.
 MEANT_WITHIN: Final = 0.25  # A number within this share of the midpoint resembles a price.

@@ -18,8 +18,8 @@ import numpy as np
 from oms._core import engine
 from oms.lab.backtest.day_arguments import invalid, is_by_symbol
 from oms.replay import book
-from oms.replay.frames import Frame, frame_content, is_frame
 from oms.replay.packed_file import refusing_unreadable
+from oms.replay.tables.frames import Frame, frame_content, is_frame
 from oms.runtime.release import installed_version
 
 BLOCK_BYTES: Final = 1 << 18

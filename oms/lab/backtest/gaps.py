@@ -9,8 +9,8 @@ from typing import Final, NamedTuple
 import numpy as np
 
 from oms.replay.lobster import DAY_S, NS, Kind
-from oms.replay.packets import Integers
 from oms.replay.recording import Recording
+from oms.replay.sending.packets import Integers
 
 GAP_NS_MIN: Final = 30 * NS
 USUAL_PAUSES_MAX: Final = 100  # A gap is longer than this many of the preceding pauses.

@@ -11,7 +11,7 @@ import numpy.typing as npt
 
 from oms._core.engine import Tape
 from oms.lab.tape import Rows
-from oms.replay.packets import Integers
+from oms.replay.sending.packets import Integers
 
 # A spread above both limits belongs to a book that is being filled or emptied.
 USUAL_SPREADS_MAX: Final = 10  # times the median spread

@@ -14,7 +14,7 @@ from oms.lab.performance import CANCELED, FILLED, OPEN, REJECTED, REPLACED
 from oms.lab.tape import Rows
 from oms.messages.enums import EventKind, Liquidity, OrdType, Side
 from oms.messages.event_records import place_of
-from oms.replay.packets import Integers
+from oms.replay.sending.packets import Integers
 
 _FILL: Final = np.dtype([
     (name, "<i8")

@@ -10,7 +10,6 @@ from functools import partial
 from pathlib import Path
 from typing import cast
 
-from oms.backup.kept import FILE as BACKUP_FILE
 from oms.datadir.folder import VENUE_FILE
 from oms.lab.backtest.convert_day import Source, convert_day
 from oms.lab.backtest.day_arguments import check_names, invalid, is_by_symbol
@@ -21,8 +20,9 @@ from oms.lab.backtest.open_day import LogDay, refuse_for_a_log
 from oms.lab.backtest.prepared_day import PreparedDay
 from oms.lab.past import is_log
 from oms.lab.user_path import user_path
+from oms.local.backup.kept import FILE as BACKUP_FILE
 from oms.replay.packed_file import refuse_parquet_directory
-from oms.transport.published_keys import CLUSTER_FILE
+from oms.wire.transport.published_keys import CLUSTER_FILE
 
 
 def prepare_day(

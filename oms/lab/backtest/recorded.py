@@ -59,7 +59,7 @@ lazy from oms.lab.backtest.open_day import (
 )
 lazy from oms.lab.backtest.prepared_day import PreparedDay
 lazy from oms.lab.backtest.read_day import prepare_day
-lazy from oms.lab.backtest.sweep import sweep
+lazy from oms.lab.sweeps.sweep import sweep
 lazy from oms.lab.tables import Table
 
 HOUR_S: Final = 3_600

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from oms.replay.book import TapeBook
-from oms.replay.databento_book import EARLIER_CANCEL
+from oms.replay.formats.databento_book import EARLIER_CANCEL
 
 _REASONS: Final = {
     "earlier_cancel": EARLIER_CANCEL,

@@ -15,13 +15,13 @@ from typing import Final, TypeVar
 import numpy as np
 import numpy.typing as npt
 
-from oms.history.contract_values import BPS, fee_step
-from oms.history.log_header import SavedTerms
 from oms.lab.backtest.day_venue import DayInstrument
 from oms.lab.backtest.terms import Terms
 from oms.lab.tape import Rows
 from oms.messages.decimals import in_own_context
 from oms.replay.units import Units
+from oms.venue.history.contract_values import BPS, fee_step
+from oms.venue.history.log_header import SavedTerms
 
 _SHIFTING: Final = Context(prec=28)
 _BOOKED: Final = ("instrument_id", "id", "side", "price", "qty", "fee", "is_passive")

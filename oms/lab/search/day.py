@@ -14,8 +14,8 @@ from typing import Final
 import msgspec
 
 from oms.config import SettingsError
-from oms.datafiles.limits import decode_json, read_document
 from oms.errors import InvalidArgument, StorageError
+from oms.runtime.datafiles.limits import decode_json, read_document
 from oms.runtime.output_files import check_replaceable, replaced_file
 
 VERSION: Final = 1  # of the entries' meaning; files of another version are refused

@@ -16,11 +16,11 @@ from types import FrameType, ModuleType
 from typing import Final, NoReturn
 
 from oms.config import SettingsError
-from oms.datafiles.limits import read_document
 from oms.errors import InvalidArgument
 from oms.lab.awake import awake
 from oms.lab.venue import Venue
 from oms.manual import with_full_paths
+from oms.runtime.datafiles.limits import read_document
 
 CPU_S_MAX: Final = 3.0  # of computing between two waits
 NAME: Final = "searched_program"

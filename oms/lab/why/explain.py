@@ -15,10 +15,6 @@ from oms._core.engine import Engine
 from oms.bounds import EVENT_BYTES
 from oms.client.orders import cancel_text
 from oms.errors import InvalidArgument
-from oms.history.amount_texts import AmountTexts
-from oms.history.gaps import MissingDays
-from oms.history.log_header import Description, ScaledUnits
-from oms.history.safe_text import date_text
 from oms.lab.day_clock import DayClock
 from oms.lab.tape import Rows
 from oms.lab.why import auctions as why_auctions
@@ -47,6 +43,10 @@ from oms.messages.refusals import trip_text
 from oms.messages.sent_quantity import sent_quantity
 from oms.messages.trips import is_canceled_by_trip, trip_of
 from oms.messages.views import Directory, OrderView
+from oms.venue.history.amount_texts import AmountTexts
+from oms.venue.history.gaps import MissingDays
+from oms.venue.history.log_header import Description, ScaledUnits
+from oms.venue.history.safe_text import date_text
 
 _REJECTED: Final = int(EventKind.ORDER_REJECTED)
 _BLANKS: Final = "\0 "

@@ -8,12 +8,12 @@ from typing import Final
 
 from oms.bounds import EVENT_BYTES
 from oms.client.orders import cancel_text
-from oms.history.amount_texts import AmountTexts
 from oms.messages.enums import EventKind, Side, TimeInForce
 from oms.messages.event_records import Event, unpack_event
 from oms.messages.links import Membership, membership_at
 from oms.messages.order import BUSTED, CANCELED, ENTERS, EXECUTED, REPLACED, RESTATED, OrderState
 from oms.messages.reasons import CancelReason, RejectReason, RestatedReason
+from oms.venue.history.amount_texts import AmountTexts
 
 _REJECTED: Final = int(EventKind.ORDER_REJECTED)
 _CHANGES: Final = ENTERS | {EXECUTED, CANCELED, RESTATED}

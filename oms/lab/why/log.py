@@ -17,9 +17,6 @@ import numpy.typing as npt
 
 from oms._core.engine import Engine, Tape
 from oms.bounds import BATCH_COMMANDS_MAX, BATCH_HEADER_BYTES, COMMAND_BYTES, EVENT_BYTES
-from oms.history.gaps import MissingDays
-from oms.history.log_files import LogFile, numbered
-from oms.history.replaying import existing_entries
 from oms.lab.past import Past
 from oms.lab.venue import Venue
 from oms.lab.why.mentions import end_of_mentions
@@ -33,6 +30,9 @@ from oms.messages.reasons import NameReject
 from oms.messages.records import BATCH_HEADER
 from oms.messages.refusals import refusal_at
 from oms.messages.views import Directory
+from oms.venue.history.gaps import MissingDays
+from oms.venue.history.log_files import LogFile, numbered
+from oms.venue.history.replaying import existing_entries
 
 Entries = Callable[[int], Iterator[tuple[int, bytes]]]  # of a log, from an index on
 Mask = npt.NDArray[np.bool_]

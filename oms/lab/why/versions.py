@@ -5,10 +5,10 @@ Called by `explain.py`, which explains one version at a time. The description ha
 """
 
 from oms.bounds import EVENT_BYTES
-from oms.history.amount_texts import AmountTexts
 from oms.messages.event_records import unpack_event
 from oms.messages.order import EXECUTED, happened, previous_name
 from oms.messages.views import OrderView
+from oms.venue.history.amount_texts import AmountTexts
 
 
 def previous_version(

@@ -18,10 +18,10 @@ from typing import Final
 from oms.datadir.processes import CONTROL
 from oms.local.testvenue.control_server import ControlServer
 from oms.local.testvenue.controls import Controls
-from oms.metrics.companion import become
 from oms.runtime.process_log import Log
 from oms.service.installed import is_service
 from oms.testvenue.controls import Reply, Request
+from oms.venue.metrics.companion import become
 
 IDLE_S: Final = 60.0
 _LOOK_S: Final = 0.5

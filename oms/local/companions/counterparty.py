@@ -15,9 +15,9 @@ from oms.datadir.processes import COUNTERPARTY
 from oms.errors import QuorateError
 from oms.local.testvenue.counterparty_host import actions_on
 from oms.local.venue import LocalVenue
-from oms.metrics.companion import Companion, become
-from oms.metrics.counted_log import CountedLog
 from oms.testvenue.counterparty.rules import RuleRunner
+from oms.venue.metrics.companion import Companion, become
+from oms.venue.metrics.counted_log import CountedLog
 
 POLL_S: Final = 0.01
 RETRY_S: Final = 0.2

@@ -12,8 +12,8 @@ from typing import NoReturn
 
 from oms.datadir.processes import HISTORY, Processes
 from oms.local.companions.report_keeper import keep
-from oms.metrics.companion import become
 from oms.runtime.process_log import Log
+from oms.venue.metrics.companion import become
 
 
 def keep_for_gateway(settings: Path, log: Log) -> NoReturn:

@@ -10,23 +10,23 @@ from typing import Final, TypeVar
 import msgspec
 
 from oms.admin.requests import NoAnswer, RequestRefused
-from oms.backup.overlap import continues
 from oms.config import SettingsError
 from oms.datadir.cluster_file import read_cluster
 from oms.datadir.folder import is_of_several, open_folder
 from oms.errors import StorageError, VenueUnavailable
-from oms.history.gaps import LogGapError
+from oms.local.backup.overlap import continues
 from oms.local.companions.remote_archive import find_entries
 from oms.local.companions.snapshot_choice import oldest_snapshot
 from oms.local.node_folders import chosen_nodes
 from oms.local.node_log import log_requests, open_log
 from oms.local.venue import LocalVenue
 from oms.messages import link
-from oms.node import skip_orders
-from oms.node.snapshot_shelf import NodeFolder
-from oms.replication import vote_file
-from oms.replication.errors import JournalDamagedError
-from oms.replication.journal_reader import JournalReader
+from oms.venue.history.gaps import LogGapError
+from oms.venue.node.recovery import skip_orders
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder
+from oms.venue.replication import vote_file
+from oms.venue.replication.errors import JournalDamagedError
+from oms.venue.replication.journal_reader import JournalReader
 
 ANSWER_S: Final = 5.0
 STATUS_S: Final = 0.5

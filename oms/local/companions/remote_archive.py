@@ -10,13 +10,13 @@ from pathlib import Path
 from typing import NamedTuple
 
 from oms.admin.requests import NodeRequests
-from oms.backup.remote_files import RemoteFiles, skips_of
-from oms.history.gaps import LogGapError
+from oms.local.backup.remote_files import RemoteFiles, skips_of
 from oms.messages.link import Status
-from oms.node import restoring, skip_orders
-from oms.node.stored_files import SNAPSHOT
-from oms.replication.snapshot_file import SnapshotDamaged
-from oms.replication.stored_log import StoredLog, days_of
+from oms.venue.history.gaps import LogGapError
+from oms.venue.node.events.stored_files import SNAPSHOT
+from oms.venue.node.recovery import restoring, skip_orders
+from oms.venue.replication.snapshot_file import SnapshotDamaged
+from oms.venue.replication.stored_log import StoredLog, days_of
 
 
 class Stretch(NamedTuple):

@@ -22,18 +22,18 @@ from oms.bounds import IDLE_AFTER_NS
 from oms.datadir.history_failure import FailureSignal
 from oms.datadir.processes import HISTORY
 from oms.errors import StorageError
-from oms.history.completion import Completion
-from oms.history.daily_check import DailyCheck
-from oms.history.following import Keeper, LogIsBehindError
-from oms.history.keeper_presence import keeping
-from oms.history.pacing import Pacer
-from oms.history.sqlite_library import require_sqlite
-from oms.history.store import FILE, JOURNAL_BYTES_MAX, exclusive, tables_of
 from oms.local.companions.log_source import VenueLog
 from oms.local.companions.outage import Outage, disk_error
-from oms.metrics.companion import Companion, become
-from oms.metrics.sheet import Sheet
 from oms.runtime.process_log import Log
+from oms.venue.history.daily_check import DailyCheck
+from oms.venue.history.keeper_presence import keeping
+from oms.venue.history.sqlite_library import require_sqlite
+from oms.venue.history.store import FILE, JOURNAL_BYTES_MAX, exclusive, tables_of
+from oms.venue.history.writing.completion import Completion
+from oms.venue.history.writing.following import Keeper, LogIsBehindError
+from oms.venue.history.writing.pacing import Pacer
+from oms.venue.metrics.companion import Companion, become
+from oms.venue.metrics.sheet import Sheet
 
 PERIOD_S: Final = 0.1  # from one check for new entries to the next
 # The period of a busy or idle venue. Fewer commits use less CPU, and write each page less often.

@@ -28,13 +28,13 @@ from oms.local.testvenue.path_server import PathServer
 from oms.local.venue import LocalVenue
 from oms.messages.link import GetAccount, GetDirectory
 from oms.messages.views import AccountView, Directory
-from oms.metrics.companion import Companion, become
-from oms.metrics.counted_log import CountedLog
 from oms.testvenue.price_paths import state_file as path_state
 from oms.testvenue.robots.crowd import Crowd
 from oms.testvenue.robots.directory_watch import watch_directory
 from oms.testvenue.robots.paper_crowd import PaperCrowd
-from oms.timetable import paper_days
+from oms.venue.metrics.companion import Companion, become
+from oms.venue.metrics.counted_log import CountedLog
+from oms.venue.timetable import paper_days
 
 MAKER_SHARE: Final = 0.9  # more than in the demo, so that there is always a counterparty
 SETTLE_S: Final = 5.0

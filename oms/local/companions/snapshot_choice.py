@@ -7,13 +7,13 @@ from collections.abc import Sequence
 
 from oms._core.engine import Engine
 from oms.errors import StorageError
-from oms.history.gaps import READ
-from oms.node import restoring
-from oms.node.event_file import ARCHIVE
-from oms.node.old_days import archived_days
-from oms.node.snapshot_shelf import NodeFolder
-from oms.replication.journal_reader import JournalReader
-from oms.replication.snapshot_file import SnapshotDamaged, newest_first, path_of
+from oms.venue.history.gaps import READ
+from oms.venue.node.events.event_file import ARCHIVE
+from oms.venue.node.events.old_days import archived_days
+from oms.venue.node.recovery import restoring
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder
+from oms.venue.replication.journal_reader import JournalReader
+from oms.venue.replication.snapshot_file import SnapshotDamaged, newest_first, path_of
 
 
 def oldest_snapshot(

@@ -18,7 +18,7 @@ from typing import Final, TypeVar
 from oms.admin.requests import NoAnswer, NodeRequests, NotTheLeader, RequestRefused
 from oms.config import VenueConfig
 from oms.local.demo.killer import Killer
-from oms.local.health import leader_of
+from oms.local.health.verdict import leader_of
 from oms.local.venue import LocalVenue, VenueError
 from oms.messages.link import Status
 from oms.testvenue.robots.auditor import Auditor, Judgement

@@ -12,7 +12,7 @@ import msgspec
 
 from oms.datadir.folder import DataFolder, speaks_fix
 from oms.datadir.wire_log import SUFFIX, Entry, generations, read_entries, time_text
-from oms.history.safe_text import time_of_day
+from oms.venue.history.safe_text import time_of_day
 
 LINES_MAX: Final = 200
 _MARKS: Final = {

@@ -29,9 +29,9 @@ from oms.testvenue.robots.crowd import Crowd
 from oms.testvenue.robots.director import Director
 from oms.testvenue.robots.follower import Follower
 from oms.testvenue.robots.gap_auction import open_auction
-from oms.timetable.keeper import LookAgain, read_venue_day
-from oms.timetable.missing_commands import missing
-from oms.timetable.timetable_file import followed
+from oms.venue.timetable.keeper import LookAgain, read_venue_day
+from oms.venue.timetable.missing_commands import missing
+from oms.venue.timetable.timetable_file import followed
 
 OBSERVE_EVERY_S: Final = 0.25
 READ_WITHIN_S: Final = 10.0

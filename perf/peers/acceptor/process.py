@@ -11,7 +11,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
 
-from oms.chaos.fix_session import BEGIN_STRING, VENUE
+from oms.check.chaos.fix_session import BEGIN_STRING, VENUE
 from oms.datadir.ports import free_ports
 from perf.builds_in_turn import OWN, NoFigure
 from perf.peers import java_build

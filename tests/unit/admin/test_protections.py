@@ -15,11 +15,11 @@ from oms.config.fix import FixConfig, FixSessionConfig
 from oms.config.venue_kind import RESET_FILE
 from oms.lab import Market
 from oms.local import LocalVenue
-from oms.local.health import Health, NodeHealth, Verdict
+from oms.local.health.verdict import Health, NodeHealth, Verdict
 from oms.messages import link
 from oms.messages.enums import SessionOption
 from oms.reference.engine import Engine as ReferenceEngine
-from oms.timetable.timetable_file import suspension
+from oms.venue.timetable.timetable_file import suspension
 from tests.unit.admin.import_venue import GATEWAYS, ImportVenue, quick_hashes  # noqa: F401
 from tests.unit.admin.test_first_user import TEMPLATE
 from tests.unit.admin.test_trader_import import errors

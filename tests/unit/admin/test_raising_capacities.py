@@ -14,15 +14,15 @@ from oms.client.errors import OrderRejected
 from oms.config import SettingsError
 from oms.errors import CommandRejected
 from oms.lab import Market
-from oms.local.health_tables import judge_tables
+from oms.local.health.tables import judge_tables
 from oms.messages import admin_commands as ac
 from oms.messages import link
 from oms.messages.enums import Table
 from oms.messages.views import TableUsage
-from oms.metrics.sheet import Sheet
-from oms.node.rehearsals import Rehearsals
-from oms.node.usage_watch import REJECTING_NS, SAMPLE_PERIOD_NS, UsageWatch
 from oms.runtime import memory
+from oms.venue.metrics.sheet import Sheet
+from oms.venue.node.monitors.usage_watch import REJECTING_NS, SAMPLE_PERIOD_NS, UsageWatch
+from oms.venue.node.serving.rehearsals import Rehearsals
 from tests.support.older_rules import begin_with_rules
 
 RAISE = ac.SetCapacity(0, 0, 0, 0, positions_max=100)

@@ -2,7 +2,7 @@
 
 from oms.client import Terms
 from oms.messages import link
-from oms.node.queries import Queries
+from oms.venue.node.serving.queries import Queries
 from tests.support.ouch_desk import quoted_market
 
 # User B bids for 500 shares at 9.90 before all of these.

@@ -8,19 +8,19 @@ from collections import deque
 import msgspec
 import pytest
 
-from oms.backup import generation
-from oms.backup.checking import verify
-from oms.backup.kept import KeptFile, read_backup, sha256_of, toml_of
-from oms.backup.node_restore import RestoreOptions
-from oms.backup.opening import open_backup
 from oms.bounds import EVENT_BYTES
 from oms.config import SettingsError
+from oms.local.backup import generation
+from oms.local.backup.checking import verify
+from oms.local.backup.kept import KeptFile, read_backup, sha256_of, toml_of
+from oms.local.backup.node_restore import RestoreOptions
+from oms.local.backup.opening import open_backup
 from oms.messages.enums import EventKind
-from oms.node import day_checksum
-from oms.replication import snapshot_file
-from oms.replication.journal_reader import OWN_TYPE, no_progress
-from oms.replication.packed_file import pack_in_steps
-from oms.replication.stored_log import LocalFiles, StoredLog
+from oms.venue.node.events import day_checksum
+from oms.venue.replication import snapshot_file
+from oms.venue.replication.journal_reader import OWN_TYPE, no_progress
+from oms.venue.replication.packed_file import pack_in_steps
+from oms.venue.replication.stored_log import LocalFiles, StoredLog
 from tests.support.backups import archive_a_day, convert_to_format_1, entries_of
 from tests.support.journals import flip
 

@@ -7,16 +7,16 @@ import msgspec
 import pytest
 from typer.testing import CliRunner
 
-from oms.backup.checking import verify
-from oms.backup.missing import missing_in
-from oms.backup.source import rank_of
 from oms.bounds import EVENT_BYTES
 from oms.cli.backup import app
 from oms.cli.restore import restore_here
 from oms.config import SettingsError
 from oms.datadir.folder import load_gateway, open_folder, to_toml
 from oms.datadir.listening import split
-from oms.replication.journal_reader import no_progress
+from oms.local.backup.checking import verify
+from oms.local.backup.missing import missing_in
+from oms.local.backup.source import rank_of
+from oms.venue.replication.journal_reader import no_progress
 from tests.support.backups import archive_a_day, entries_of
 from tests.unit.backup.test_recovery import run
 

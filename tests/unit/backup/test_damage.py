@@ -7,12 +7,12 @@ from random import Random
 
 import pytest
 
-from oms.backup.checking import verify
-from oms.backup.kept import FILE, LOCK, files_below
-from oms.chaos.disk.fuse import why_not
-from oms.chaos.forgetful_disk import ForgetfulDisk
+from oms.check.chaos.disk.fuse import why_not
+from oms.check.chaos.forgetful_disk import ForgetfulDisk
 from oms.config import SettingsError
-from oms.replication.journal_reader import no_progress
+from oms.local.backup.checking import verify
+from oms.local.backup.kept import FILE, LOCK, files_below
+from oms.venue.replication.journal_reader import no_progress
 from tests.support.backups import convert_to_format_1
 from tests.support.seeds import seed_of_this_run
 

@@ -5,15 +5,15 @@ import shutil
 import msgspec
 import pytest
 
-from oms.backup.checking import verify
-from oms.backup.destination import held_for_reading
-from oms.backup.generation import archived_days
-from oms.backup.kept import FILE, files_below
-from oms.backup.node_restore import RestoreOptions
-from oms.backup.opening import open_backup
 from oms.config import SettingsError
-from oms.replication.journal_reader import OWN_TYPE, no_progress
-from oms.timetable.timetable_file import suspension
+from oms.local.backup.checking import verify
+from oms.local.backup.destination import held_for_reading
+from oms.local.backup.generation import archived_days
+from oms.local.backup.kept import FILE, files_below
+from oms.local.backup.node_restore import RestoreOptions
+from oms.local.backup.opening import open_backup
+from oms.venue.replication.journal_reader import OWN_TYPE, no_progress
+from oms.venue.timetable.timetable_file import suspension
 from tests.support.backups import StoppedVenue, archive_a_day, convert_to_format_1
 from tests.support.journals import flip
 

@@ -8,16 +8,16 @@ import msgspec
 import pytest
 
 from oms.admin.requests import NoAnswer, RequestRefused
-from oms.backup.fetching import fetch, peers_of
-from oms.backup.filling import fill_snapshots
-from oms.backup.remote_files import RemoteFiles
 from oms.datadir.folder import load_node
+from oms.local.backup.fetching import fetch, peers_of
+from oms.local.backup.filling import fill_snapshots
+from oms.local.backup.remote_files import RemoteFiles
 from oms.messages.link import Replaced
-from oms.node import stored_files
-from oms.node.archive_fetch import EXIT_UNKNOWN_KEYS, MARKER, Task
-from oms.replication import snapshot_file
 from oms.runtime.process_log import Log
-from oms.transport import keys
+from oms.venue.node.events import stored_files
+from oms.venue.node.events.archive_fetch import EXIT_UNKNOWN_KEYS, MARKER, Task
+from oms.venue.replication import snapshot_file
+from oms.wire.transport import keys
 from tests.support.backups import archive_a_day, entries_of
 
 LOG = Log("n1", io.StringIO())

@@ -10,30 +10,30 @@ import msgspec
 import pytest
 
 from oms.admin.requests import NoAnswer, RequestRefused
-from oms.backup import backup_key
-from oms.backup.checking import verify
-from oms.backup.copying import _refuse_lost_events
-from oms.backup.destination import held_for_following, mark_as_followed
-from oms.backup.followed import Appender, time_of_batch
-from oms.backup.following import Follower
-from oms.backup.node_restore import RestoreOptions
-from oms.backup.opening import open_backup
-from oms.backup.remote_files import RemoteFiles
-from oms.backup.watching import Watch
 from oms.bounds import EVENT_BYTES
-from oms.chaos.disk.fuse import why_not
-from oms.chaos.forgetful_disk import ForgetfulDisk
+from oms.check.chaos.disk.fuse import why_not
+from oms.check.chaos.forgetful_disk import ForgetfulDisk
 from oms.cli import backup_follow
 from oms.config import NodeAddress, SettingsError
 from oms.datadir.folder import to_toml
 from oms.lab import Market
+from oms.local.backup import backup_key
+from oms.local.backup.checking import verify
+from oms.local.backup.copying import _refuse_lost_events
+from oms.local.backup.destination import held_for_following, mark_as_followed
+from oms.local.backup.followed import Appender, time_of_batch
+from oms.local.backup.following import Follower
+from oms.local.backup.node_restore import RestoreOptions
+from oms.local.backup.opening import open_backup
+from oms.local.backup.remote_files import RemoteFiles
+from oms.local.backup.watching import Watch
 from oms.messages import link
-from oms.node import stored_files
-from oms.node.engine import make_engine
-from oms.replication.journal_reader import no_progress
-from oms.replication.stored_log import StoredLog
 from oms.runtime.process_log import Log
-from oms.transport import keys
+from oms.venue.node.engine import make_engine
+from oms.venue.node.events import stored_files
+from oms.venue.replication.journal_reader import no_progress
+from oms.venue.replication.stored_log import StoredLog
+from oms.wire.transport import keys
 from tests.support.backups import convert_to_format_1
 from tests.support.seeds import seed_of_this_run
 from tests.unit.backup.test_damage import Killed, each_damage, interrupt

@@ -3,10 +3,10 @@
 import pytest
 
 from oms.admin.requests import NoAnswer
-from oms.backup import following
-from oms.backup.checking import verify
 from oms.config import SettingsError
-from oms.replication.journal_reader import no_progress
+from oms.local.backup import following
+from oms.local.backup.checking import verify
+from oms.venue.replication.journal_reader import no_progress
 from tests.support.backups import StoppedVenue
 from tests.unit.backup.test_following import Nodes, follow
 

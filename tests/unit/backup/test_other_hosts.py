@@ -8,18 +8,18 @@ import pytest
 from msgspec.structs import replace
 
 from oms.admin.samples import demo_config
-from oms.backup.kept import read_backup
-from oms.backup.other_hosts import lacking_files
 from oms.config import load
 from oms.datadir.folder import to_toml
 from oms.datadir.ports import free_ports
 from oms.local import api_secrets
+from oms.local.backup.kept import read_backup
+from oms.local.backup.other_hosts import lacking_files
 from oms.local.site import Placed, make_site
 from oms.messages.enums import CredentialKind
-from oms.node.genesis import load_entries
-from oms.replication.journal import DiskJournal
-from oms.replication.journal_reader import OWN_TYPE
-from oms.timetable.reopening import Reopening
+from oms.venue.node.genesis import load_entries
+from oms.venue.replication.journal import DiskJournal
+from oms.venue.replication.journal_reader import OWN_TYPE
+from oms.venue.timetable.reopening import Reopening
 from tests.unit.backup.test_recovery import init_from, run
 
 

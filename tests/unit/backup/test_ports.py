@@ -2,15 +2,15 @@
 
 from types import SimpleNamespace
 
-from oms.backup.checking import verify
-from oms.backup.node_restore import RestoreOptions
-from oms.backup.opening import open_backup
 from oms.datadir import ports
 from oms.datadir.cluster_file import PORTS_OF_NODE
 from oms.datadir.folder import open_folder
 from oms.datadir.venue_ports import gateway_ports, port_of, venue_ports
+from oms.local.backup.checking import verify
+from oms.local.backup.node_restore import RestoreOptions
+from oms.local.backup.opening import open_backup
 from oms.local.process_folders import next_gateway
-from oms.replication.journal_reader import no_progress
+from oms.venue.replication.journal_reader import no_progress
 
 
 def prefer(monkeypatch, wanted):

@@ -9,23 +9,23 @@ import shutil
 import msgspec
 import pytest
 
-from oms.backup.checking import open_journal, verify
-from oms.backup.new_history import restore_command
-from oms.backup.source import most_advanced
 from oms.cli.restore import restore_here
 from oms.config import SettingsError
 from oms.datadir.cluster_file import read_cluster
 from oms.datadir.folder import load_node, open_folder, to_toml
 from oms.datadir.ports import free_ports
+from oms.local.backup.checking import open_journal, verify
+from oms.local.backup.new_history import restore_command
+from oms.local.backup.source import most_advanced
 from oms.messages.enums import Phase
 from oms.messages.link import Replaced
-from oms.node import main as node_main
-from oms.node import snapshot_shelf
-from oms.node.engine import make_engine
-from oms.node.log_replay import LogReplay
-from oms.node.snapshot_shelf import NodeFolder
-from oms.replication import members
-from oms.replication.journal_reader import no_progress
+from oms.venue.node import main as node_main
+from oms.venue.node.engine import make_engine
+from oms.venue.node.recovery import snapshot_shelf
+from oms.venue.node.recovery.log_replay import LogReplay
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder
+from oms.venue.replication import members
+from oms.venue.replication.journal_reader import no_progress
 from tests.support.backups import archive_a_day, entries_of
 from tests.support.journals import flip
 from tests.support.oms_command import oms_here

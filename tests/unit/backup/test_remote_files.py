@@ -5,9 +5,9 @@ import itertools
 import pytest
 
 from oms.admin.requests import NoAnswer
-from oms.backup.remote_files import ATTEMPTS, RemoteFiles, committed_entries
-from oms.node import stored_files
-from oms.replication.stored_log import LocalFiles
+from oms.local.backup.remote_files import ATTEMPTS, RemoteFiles, committed_entries
+from oms.venue.node.events import stored_files
+from oms.venue.replication.stored_log import LocalFiles
 
 DATA = bytes(range(256)) * 1_000
 

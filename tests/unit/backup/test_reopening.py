@@ -6,20 +6,20 @@ import msgspec
 import pytest
 
 from oms.admin.samples import demo_config
-from oms.backup import new_credentials
-from oms.backup.checking import verify
-from oms.backup.node_restore import RestoreOptions
-from oms.backup.opening import open_backup
 from oms.config import RobotsConfig, SettingsError, load
 from oms.datadir.folder import to_toml
 from oms.datadir.saved_passwords import NEW_PASSWORDS_FILE, passwords_text
 from oms.lab import Market
+from oms.local.backup import new_credentials
+from oms.local.backup.checking import verify
+from oms.local.backup.node_restore import RestoreOptions
+from oms.local.backup.opening import open_backup
 from oms.local.companions.robots import read_settings
 from oms.messages.enums import Phase
-from oms.replication.journal_reader import no_progress
-from oms.timetable import reopening
-from oms.timetable.reopening import FormerPhase, Reopening
-from oms.timetable.timetable import Change
+from oms.venue.replication.journal_reader import no_progress
+from oms.venue.timetable import reopening
+from oms.venue.timetable.reopening import FormerPhase, Reopening
+from oms.venue.timetable.timetable import Change
 from tests.unit.backup.test_recovery import init_from
 
 DATE, BACKUP_NS = 20260105, 100

@@ -8,17 +8,17 @@ from contextlib import closing
 
 import pytest
 
-from oms.backup import generation
-from oms.backup.checking import verify
-from oms.backup.kept import read_backup
-from oms.backup.node_restore import RestoreOptions
-from oms.backup.opening import open_backup
-from oms.backup.rebuilding import Rebuilder
 from oms.bounds import EVENT_BYTES
 from oms.lab import made_up_past
-from oms.node.snapshot_shelf import NodeFolder
-from oms.replication.journal_reader import no_progress
-from oms.replication.packed_file import pack_in_steps
+from oms.local.backup import generation
+from oms.local.backup.checking import verify
+from oms.local.backup.kept import read_backup
+from oms.local.backup.node_restore import RestoreOptions
+from oms.local.backup.opening import open_backup
+from oms.local.backup.rebuilding import Rebuilder
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder
+from oms.venue.replication.journal_reader import no_progress
+from oms.venue.replication.packed_file import pack_in_steps
 from tests.support.backups import StoppedVenue
 from tests.support.journals import flip
 from tests.support.oms_command import oms_here

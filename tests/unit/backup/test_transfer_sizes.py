@@ -7,14 +7,14 @@ from types import SimpleNamespace
 
 import pytest
 
-from oms.backup.filling import fill_entries
-from oms.backup.remote_files import RemoteFiles, committed_entries
+from oms.local.backup.filling import fill_entries
+from oms.local.backup.remote_files import RemoteFiles, committed_entries
 from oms.local.companions import log_source
 from oms.messages import link
-from oms.node import stored_files
-from oms.replication.journal import DiskJournal
-from oms.replication.packed_file import pack_in_steps
-from oms.replication.stored_log import OWN_TYPE, LocalFiles, StoredLog
+from oms.venue.node.events import stored_files
+from oms.venue.replication.journal import DiskJournal
+from oms.venue.replication.packed_file import pack_in_steps
+from oms.venue.replication.stored_log import OWN_TYPE, LocalFiles, StoredLog
 
 BATCH_BYTES = 4_000
 LAST = 1_020  # Three segments are archived, and the fourth is nearly full.

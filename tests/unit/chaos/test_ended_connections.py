@@ -7,10 +7,10 @@ import random
 import pytest
 import uvloop
 
-from oms.chaos.clients import chaos_config
-from oms.chaos.fix_trader import FixTrader
-from oms.chaos.http_trader import Line
-from oms.chaos.trader import Gateways
+from oms.check.chaos.clients import chaos_config
+from oms.check.chaos.fix_trader import FixTrader
+from oms.check.chaos.http_trader import Line
+from oms.check.chaos.trader import Gateways
 from oms.check.fix_recorder import FixRecorder
 from oms.check.history import Clock
 from oms.check.http_recorder import HttpRecorder

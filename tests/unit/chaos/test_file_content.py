@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from oms.chaos.disk.file_content import SECTOR_BYTES, VERSIONS_MAX, Fate, FileContent
+from oms.check.chaos.disk.file_content import SECTOR_BYTES, VERSIONS_MAX, Fate, FileContent
 
 SEEDS = range(60)
 FILE_BYTES_MAX = 6 * SECTOR_BYTES

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from oms.chaos.disk.file_nodes import DiskRoom, Folder
-from oms.chaos.disk.file_tree import FileTree
+from oms.check.chaos.disk.file_nodes import DiskRoom, Folder
+from oms.check.chaos.disk.file_tree import FileTree
 
 SEEDS = range(80)
 DRAWS = 60

@@ -2,7 +2,7 @@
 
 import pytest
 
-from oms.chaos.fix_session import KEPT_MAX, BrokenSession, FixSession, Recovery
+from oms.check.chaos.fix_session import KEPT_MAX, BrokenSession, FixSession, Recovery
 from oms.wire.fix import Field, Framer, encode, parse
 from oms.wire.fix_values import NS
 

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from oms.chaos import gateway_isolation
+from oms.check.chaos import gateway_isolation
 from oms.local.venue import VenueError
 
 ISOLATED, OTHER = "127.0.0.1:1", "127.0.0.1:2"

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from oms.admin.samples import demo_config
-from oms.chaos.networks import Links
-from oms.chaos.relay import Relays
+from oms.check.chaos.networks import Links
+from oms.check.chaos.relay import Relays
 from oms.cli.cluster.replace import replace
 from oms.config import GatewaySettings, NodeSettings, load
 from oms.local.venue import LocalVenue

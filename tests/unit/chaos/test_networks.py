@@ -11,9 +11,9 @@ from pathlib import Path
 import pytest
 
 from oms.admin.samples import demo_config
-from oms.chaos import networks
-from oms.chaos.networks import Networks, Router
-from oms.chaos.relay import Relays
+from oms.check.chaos import networks
+from oms.check.chaos.networks import Networks, Router
+from oms.check.chaos.relay import Relays
 from oms.config import GatewaySettings, NodeSettings, load
 from oms.local.venue import LocalVenue
 

@@ -2,10 +2,10 @@
 
 import pytest
 
-from oms.chaos.fault_control import Done
-from oms.chaos.read_checks import ReadResults
-from oms.chaos.run import ORDERS_A_MINUTE_MIN, Outcome
-from oms.chaos.subscriber import Booking
+from oms.check.chaos.fault_control import Done
+from oms.check.chaos.read_checks import ReadResults
+from oms.check.chaos.run import ORDERS_A_MINUTE_MIN, Outcome
+from oms.check.chaos.subscriber import Booking
 from oms.check.verdict import Kind
 
 

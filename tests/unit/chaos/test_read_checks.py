@@ -5,7 +5,7 @@ import json
 import pytest
 
 from oms._core.engine import Engine
-from oms.chaos.read_checks import FeedUpdate, ReadResults, RestRead, parse_account, parse_book
+from oms.check.chaos.read_checks import FeedUpdate, ReadResults, RestRead, parse_account, parse_book
 from oms.messages.enums import Side
 from tests.support.node_parts import CASH, entry, genesis, login, order
 

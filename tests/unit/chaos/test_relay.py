@@ -7,7 +7,7 @@ from contextlib import closing
 
 import pytest
 
-from oms.chaos.relay import Relay, Relays, Way
+from oms.check.chaos.relay import Relay, Relays, Way
 
 SECONDS = 10.0
 NOTHING_S = 0.1

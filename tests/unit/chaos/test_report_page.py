@@ -7,9 +7,9 @@ from html.parser import HTMLParser
 import msgspec
 import pytest
 
-from oms.chaos.kinds import KINDS
-from oms.chaos.record import Mark, RunRecord, Second, Timeline
-from oms.chaos.report_page import page
+from oms.check.chaos.kinds import KINDS
+from oms.check.chaos.record import Mark, RunRecord, Second, Timeline
+from oms.check.chaos.report_page import page
 
 VOID = frozenset({"meta", "br", "rect", "circle", "line", "path", "polyline"})
 

@@ -4,7 +4,7 @@ import random
 
 import pytest
 
-from oms.chaos.disk.file_nodes import BLOCK_BYTES, DiskRoom, Extents
+from oms.check.chaos.disk.file_nodes import BLOCK_BYTES, DiskRoom, Extents
 
 SEEDS = range(20)
 

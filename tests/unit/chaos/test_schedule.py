@@ -2,7 +2,7 @@
 
 import itertools
 
-from oms.chaos.kinds import KINDS, NEEDS_FIVE, help_lines, kinds_for, schedule
+from oms.check.chaos.kinds import KINDS, NEEDS_FIVE, help_lines, kinds_for, schedule
 
 EVERY = list(KINDS)
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from oms.chaos.fix_session import Recovery
+from oms.check.chaos.fix_session import Recovery
 from oms.check.fix_evidence import FixEvidence, FixStories
 from oms.check.fix_recorder import FixRecorder
 from oms.check.history import SUFFIX, FrameKind

@@ -7,11 +7,11 @@ import pytest
 
 from oms.cli.gateway_add import open_sessions
 from oms.datadir.gateway_kinds import Gateway
-from oms.link.directory import NOBODY, DirectoryIndex
 from oms.messages.admin_commands import AddUser, SetCredential
 from oms.messages.enums import CredentialKind, FixVersion, Protocol, SessionOption, SessionSetting
 from oms.messages.passwords import is_right_password
 from oms.messages.views import UserView
+from oms.venue.link.directory import NOBODY, DirectoryIndex
 from tests.support.older_rules import begin_with_rules
 from tests.unit.admin import test_session
 from tests.unit.admin.test_session import FakeVenue, session

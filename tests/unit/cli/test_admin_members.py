@@ -6,7 +6,6 @@ from typer.testing import CliRunner
 from oms.cli.gateway_add import open_sessions
 from oms.cli.main import app
 from oms.datadir.gateway_kinds import Gateway
-from oms.link.directory import DirectoryIndex
 from oms.messages.admin_commands import (
     AddParticipant,
     AddUser,
@@ -16,6 +15,7 @@ from oms.messages.admin_commands import (
     StartDay,
 )
 from oms.messages.enums import Protocol, SessionOption
+from oms.venue.link.directory import DirectoryIndex
 from tests.unit.admin.test_session import FakeVenue, session
 from tests.unit.cli.typed import admin, refused
 

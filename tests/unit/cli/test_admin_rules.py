@@ -12,7 +12,7 @@ from oms.datadir.folder import DataFolder, GatewayAddress, VenueFile
 from oms.datadir.processes import Release
 from oms.messages import link
 from oms.messages.rule_versions import RULES_KNOWN, RULES_SERVED
-from oms.node import rule_floor
+from oms.venue.node import rule_floor
 from tests.support.older_rules import begin_with_rules
 from tests.unit.admin import test_session
 from tests.unit.admin.test_session import FakeVenue

@@ -12,9 +12,9 @@ from oms.check.verdict import Kind
 from oms.cli.main import app
 from oms.config import NodeAddress, NodeSettings, SettingsError
 from oms.datadir.folder import to_toml
-from oms.node import skip_orders
-from oms.node.skip_orders import SkipOrder, hash_of
-from oms.replication.journal import DiskJournal
+from oms.venue.node.recovery import skip_orders
+from oms.venue.node.recovery.skip_orders import SkipOrder, hash_of
+from oms.venue.replication.journal import DiskJournal
 from oms.wire import ouch_messages as m
 from tests.support.raft_cluster import raise_fatal
 from tests.support.recorded_venue import CLUSTER_ID, RecordedVenue

@@ -23,7 +23,7 @@ sys.addaudithook(on_event)
 UNSHARE = ["unshare", "--net", "--pid", "--mount-proc", "--kill-child"]
 
 
-@pytest.mark.parametrize("module", ["oms.cli.main", "oms.service.main", "oms.node.main"])
+@pytest.mark.parametrize("module", ["oms.cli.main", "oms.service.main", "oms.venue.node.main"])
 def test_a_signal_during_the_start_is_not_lost(tmp_path, module):
     if not shutil.which("unshare") or subprocess.run([*UNSHARE, "true"], check=False).returncode:
         pytest.skip("this user cannot create namespaces")

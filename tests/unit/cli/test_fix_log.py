@@ -10,12 +10,12 @@ from oms.cli.fix.log import Form, MessageFilter
 from oms.config import SettingsError
 from oms.gateways.fix.proposal import Proposal
 from oms.gateways.fix.translate import ListedOrder, Translator
-from oms.link.directory import DirectoryIndex
 from oms.messages import admin_commands as ac
 from oms.messages.commands import Login, Logout, Named, SessionMessage
 from oms.messages.enums import FixVersion, LogoutOption, Phase, Protocol, SessionOption
 from oms.messages.links import link_policy
-from oms.node.snapshot_shelf import NodeFolder
+from oms.venue.link.directory import DirectoryIndex
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder
 from tests.support.node_parts import GATEWAY, NOW_NS, order
 from tests.unit.cli.test_log_events import TODAY, TOMORROW, Day, use_stopped_nodes
 

@@ -9,13 +9,13 @@ from typer.testing import CliRunner
 from oms.cli.main import app
 from oms.config import SettingsError, VenueConfig
 from oms.datadir.folder import open_folder
-from oms.gateways.api.own_key import OwnKey
-from oms.gateways.api.token_seals import is_sealed, sealed
+from oms.gateways.api.auth.own_key import OwnKey
+from oms.gateways.api.auth.token_seals import is_sealed, sealed
 from oms.local import administering, new_keys
 from oms.local.new_venue import format_folder
-from oms.replication import journal_folder
 from oms.runtime.process_log import Log
-from oms.transport import keys
+from oms.venue.replication import journal_folder
+from oms.wire.transport import keys
 
 CONFIG = VenueConfig([], [], [], [])
 SECRET = "gateway-admin-h1.secret"

@@ -9,12 +9,12 @@ import pytest
 from oms.admin.requests import NoAnswer, RequestRefused
 from oms.admin.samples import demo_config
 from oms.cli.cluster.warning_checks import gather_warnings
-from oms.history.store import tables_of
-from oms.local.health import Health, NodeHealth, Verdict, with_warnings
+from oms.local.health.verdict import Health, NodeHealth, Verdict, with_warnings
 from oms.local.new_venue import format_folder
 from oms.local.venue import LocalVenue
 from oms.messages.link import Resources
 from oms.runtime import memory
+from oms.venue.history.store import tables_of
 
 MIB, GIB = 1 << 20, 1 << 30
 NOWHERE = Path("/nonexistent")

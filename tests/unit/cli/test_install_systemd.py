@@ -31,10 +31,10 @@ from oms.local.new_venue import format_folder
 from oms.local.replacement import check_new_name
 from oms.local.site import make_site, parse
 from oms.local.venue import LocalVenue
-from oms.metrics.companion import place_of
 from oms.service import main as service
 from oms.service.installed import is_service
 from oms.service.units import unit_of
+from oms.venue.metrics.companion import place_of
 from tests.support.file_trees import contents
 
 EXPOSURE_MAX = 15  # tenths: of 10.0, where nothing is restricted
@@ -246,8 +246,8 @@ def test_every_name_becomes_the_process_that_oms_up_would_start(folder: DataFold
         assert found.module == PROGRAMS[gateway.protocol]
         assert found.settings == folder.gateway_settings(gateway.name)
     found = service.program(folder.path, "n2")
-    assert (found.module, found.settings) == ("oms.node.main", folder.node_settings("n2"))
-    assert service.program(folder.path, "timetable").module == "oms.timetable.main"
+    assert (found.module, found.settings) == ("oms.venue.node.main", folder.node_settings("n2"))
+    assert service.program(folder.path, "timetable").module == "oms.venue.timetable.main"
 
 
 def test_a_disk_that_is_not_mounted_is_tried_again(tmp_path: Path) -> None:

@@ -9,7 +9,6 @@ from types import SimpleNamespace
 import msgspec
 import pytest
 
-from oms.backup.archive_check import ArchiveDamaged, check_archive
 from oms.bounds import EVENT_BYTES
 from oms.cli.log import events as log_events
 from oms.cli.log import node_choice
@@ -17,18 +16,19 @@ from oms.cli.log.directory import kept_directory, rescalings
 from oms.cli.log.event_lines import EventLine, LogNames, event_line, row, text_line
 from oms.cli.log.events import EventFilter, Form
 from oms.config import SettingsError
-from oms.history.safe_text import inert, plain
+from oms.local.backup.archive_check import ArchiveDamaged, check_archive
 from oms.messages import admin_commands as ac
 from oms.messages.commands import Command
 from oms.messages.enums import CommandKind, EventKind, LaterKind, Phase, Side
 from oms.messages.event_records import EVENT, unpack_event
 from oms.messages.packing import pack_batch
-from oms.node.event_log import EventLog
-from oms.node.snapshot_shelf import NodeFolder
 from oms.reference.engine import Engine
-from oms.replication.journal import DiskJournal
-from oms.replication.journal_reader import no_progress
-from oms.replication.packed_file import pack_in_steps
+from oms.venue.history.safe_text import inert, plain
+from oms.venue.node.events.event_log import EventLog
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder
+from oms.venue.replication.journal import DiskJournal
+from oms.venue.replication.journal_reader import no_progress
+from oms.venue.replication.packed_file import pack_in_steps
 from tests.support.node_on_disk import cluster_genesis
 from tests.support.node_parts import CLUSTER_ID, NOW_NS, login, order
 from tests.support.raft_cluster import raise_fatal

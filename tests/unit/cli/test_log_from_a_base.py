@@ -10,8 +10,8 @@ from typer import Exit
 from oms.cli import snapshot
 from oms.cli.log import entries, node_choice
 from oms.config import SettingsError
-from oms.node.snapshot_shelf import NodeFolder
-from oms.replication.journal import DiskJournal
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder
+from oms.venue.replication.journal import DiskJournal
 from tests.support.node_on_disk import NodeOnDisk
 from tests.support.node_parts import CLUSTER_ID
 from tests.support.raft_cluster import raise_fatal

@@ -8,10 +8,10 @@ import pytest
 
 from oms.cli.log import skip as log_skip
 from oms.config import SettingsError
-from oms.node import poison, skip_orders
-from oms.node.apply_note import ApplyNote
-from oms.node.log_replay import LogReplay
 from oms.reference.engine import Engine
+from oms.venue.node.recovery import poison, skip_orders
+from oms.venue.node.recovery.apply_note import ApplyNote
+from oms.venue.node.recovery.log_replay import LogReplay
 from tests.support.node_on_disk import NodeOnDisk
 from tests.support.node_parts import CLUSTER_ID, silent_log
 

@@ -11,7 +11,7 @@ from oms.cli.cluster.market import look_at_market
 from oms.local.venue import LocalVenue
 from oms.messages.admin_commands import EndDay, SetPhase
 from oms.messages.enums import Phase
-from oms.timetable.timetable_file import suspension
+from oms.venue.timetable.timetable_file import suspension
 from tests.support.timetables import EXCHANGE, at, written
 from tests.unit.admin.test_session import FakeVenue, session
 

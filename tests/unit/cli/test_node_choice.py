@@ -21,9 +21,9 @@ from oms.local.node_folders import chosen_nodes
 from oms.messages import admin_commands as ac
 from oms.messages.enums import EventKind, Phase
 from oms.messages.event_records import place_of
-from oms.node import day_checksum
-from oms.replication import snapshot_file
-from oms.replication.journal import DiskJournal
+from oms.venue.node.events import day_checksum
+from oms.venue.replication import snapshot_file
+from oms.venue.replication.journal import DiskJournal
 from tests.support.node_parts import CLUSTER_ID, NOW_NS
 from tests.support.raft_cluster import raise_fatal
 from tests.unit.cli.test_log_events import TODAY, TOMORROW, Day, trade, use_stopped_nodes

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from oms.cli import up, up_service
-from oms.replication import journal_folder
+from oms.venue.replication import journal_folder
 from tests.support.oms_command import oms_here
 
 CONFIG = """

@@ -11,13 +11,13 @@ from oms.bounds import EVENT_BYTES, WORK_STEPS_MAX
 from oms.cli.main import app
 from oms.client import Terms
 from oms.config import SettingsError
-from oms.history.log_files import LogFile
 from oms.lab import Market
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_book_top, unpack_event
-from oms.node.engine import make_engine
 from oms.replay import recording
 from oms.replay.lobster import Kind
+from oms.venue.history.log_files import LogFile
+from oms.venue.node.engine import make_engine
 from tests.support.itch_book import BODIES, ItchBook, messages
 from tests.support.page_examples import shown_text
 

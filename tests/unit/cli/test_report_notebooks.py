@@ -14,13 +14,13 @@ from typer.testing import CliRunner
 from oms.cli.main import app
 from oms.cli.report.output import FORMS, output
 from oms.config import SettingsError
-from oms.history.cells import Holds
-from oms.history.contract_values import CONTRACT_DECIMALS
-from oms.history.reports import Report
-from oms.history.safe_text import inert
 from oms.lab import Market
 from oms.replay import recording
 from oms.replay.lobster import Kind
+from oms.venue.history.contract_values import CONTRACT_DECIMALS
+from oms.venue.history.reading.cells import Holds
+from oms.venue.history.reading.reports import Report
+from oms.venue.history.safe_text import inert
 
 NONE = 9_999_999_999
 

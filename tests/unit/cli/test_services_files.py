@@ -16,7 +16,7 @@ from oms.datadir.ports import free_ports
 from oms.local.replacement import Replacement
 from oms.local.site import make_site, parse
 from oms.local.venue import LocalVenue
-from oms.node import skip_orders, snapshot_shelf
+from oms.venue.node.recovery import skip_orders, snapshot_shelf
 
 
 class HalfWayError(Exception):

@@ -4,11 +4,11 @@ from itertools import product
 
 import pytest
 
-from oms.backup.selection import shared_files
 from oms.cli import up
 from oms.cli.up_symbols import read_symbols
+from oms.local.backup.selection import shared_files
 from oms.local.venue import LocalVenue
-from oms.timetable import paper_days
+from oms.venue.timetable import paper_days
 from tests.support.oms_command import oms_here
 
 HUNDRED = ",".join(map("".join, product("ABCDEFGHIJ", repeat=2)))

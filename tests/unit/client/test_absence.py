@@ -95,7 +95,9 @@ def test_after_a_gap_each_order_is_current_or_unknown(cause: str, monkeypatch) -
     if cause != "a skipped day":  # Otherwise, End of Session waits in the client's socket.
         desk.disconnect()
     if cause == "no node has the day":
-        monkeypatch.setattr("oms.node.event_index.EventIndex.previous_session", lambda *_: None)
+        monkeypatch.setattr(
+            "oms.venue.node.events.event_index.EventIndex.previous_session", lambda *_: None
+        )
     else:
         desk.next_day()
     desk.sell(100)

@@ -17,10 +17,10 @@ from oms.config import NodeAddress
 from oms.messages.book_topics import Best, Depth, Statistics, Trades
 from oms.messages.link import FollowTopic, GetStatus, Refusal, ReplayTopic, Request
 from oms.messages.market_data import Trade
-from oms.transport import feed_file, keys, sockets, topics
 from oms.wire import frames
 from oms.wire.errors import ProtocolError
 from oms.wire.frames import FrameKind
+from oms.wire.transport import feed_file, keys, sockets, topics
 from tests.support.key_files import make_keys
 from tests.support.seeds import seed_of_this_run
 

@@ -19,10 +19,10 @@ from oms.client import (
     node_choice,
 )
 from oms.messages.link import Status
-from oms.transport import key_probe, keys
 from oms.wire import frames
 from oms.wire.errors import ProtocolError
 from oms.wire.frames import FrameKind
+from oms.wire.transport import key_probe, keys
 from tests.support.key_files import make_keys
 from tests.support.seeds import seed_of_this_run
 from tests.unit.client.test_feed import TOPIC, WAIT_S, FakeNode, frame, take

@@ -10,8 +10,8 @@ import pytest
 from oms.gateways.tcp.account_reader import AccountReader
 from oms.gateways.tcp.actions import ReadAccount, Replay
 from oms.messages.enums import Protocol
-from oms.node import queries
-from oms.transport.keys import Role
+from oms.venue.node.serving import queries
+from oms.wire.transport.keys import Role
 from tests.support.ouch_desk import quoted_market
 
 PAGE = Path(__file__).resolve().parents[3] / "docs" / "client.md"

@@ -10,7 +10,6 @@ import pytest
 from oms._core.engine import Engine, Tape
 from oms.admin.samples import demo_config
 from oms.bounds import BATCH_HEADER_BYTES
-from oms.history.log_files import numbered
 from oms.lab import Market
 from oms.lab.tape import play_alone
 from oms.messages.commands import CancelOrder, Login, Logout, Meant, Named, NewOrder, ReplaceOrder
@@ -18,6 +17,7 @@ from oms.messages.enums import OUCH_POLICY
 from oms.messages.packing import pack_batch
 from oms.messages.records import BATCH_HEADER, BATCH_MARKER
 from oms.reference.engine import Engine as Oracle
+from oms.venue.history.log_files import numbered
 from tests.properties.generator import Generator
 from tests.properties.steps import pack
 from tests.support.seeds import seed_of_this_run

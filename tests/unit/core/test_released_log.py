@@ -14,7 +14,7 @@ import pytest
 from oms.messages import commands as c
 from oms.messages.packing import pack_batch
 from oms.messages.rule_versions import RULES_SERVED
-from oms.node import rule_floor
+from oms.venue.node import rule_floor
 
 GOLDEN = Path(__file__).parents[2] / "golden"
 ENGINES = {"reference": "oms.reference.engine", "core": "oms._core.engine"}

@@ -10,8 +10,8 @@ from oms._core.engine import Engine as Core
 from oms.messages.commands import Command
 from oms.messages.enums import Side
 from oms.messages.packing import pack_batch
-from oms.reference import scrub
 from oms.reference.engine import Engine
+from oms.reference.image import scrub
 from tests.support.node_parts import NOW_NS, genesis, login, order
 
 

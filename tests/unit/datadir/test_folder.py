@@ -22,9 +22,9 @@ from oms.local.new_venue import format_folder
 from oms.local.venue import LocalVenue
 from oms.messages.admin_commands import AddInstrument
 from oms.messages.commands import Command
-from oms.replication import journal_folder
-from oms.replication.journal_reader import JournalReader
-from oms.transport import keys
+from oms.venue.replication import journal_folder
+from oms.venue.replication.journal_reader import JournalReader
+from oms.wire.transport import keys
 
 CONFIG = replace(demo_config(1), users=[])  # hashing passwords takes a while
 

@@ -13,7 +13,7 @@ from oms.gateways.fix.inbound import Inbound
 from oms.gateways.fix.logon import Shared, Terms
 from oms.gateways.fix.outbound import Outbound
 from oms.gateways.fix.translate import Translator
-from oms.plane.link import PathCounts
+from oms.venue.plane.link import PathCounts
 from oms.wire.event_runs import numbered
 from oms.wire.fix import Framer, encode, parse
 from oms.wire.fix_values import write_time

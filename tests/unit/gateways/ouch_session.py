@@ -5,8 +5,6 @@ Used by test_session.py and test_session_stream.py.
 
 from oms.gateways.binary.session import Session, State
 from oms.gateways.tcp.actions import Action, CheckPassword, Close
-from oms.link.directory import DirectoryIndex
-from oms.link.window import LoggedIn
 from oms.messages.enums import CredentialKind, Entitlement, EventKind, Protocol
 from oms.messages.event_records import EVENT
 from oms.messages.passwords import hash_password
@@ -18,6 +16,8 @@ from oms.messages.views import (
     SessionView,
     UserView,
 )
+from oms.venue.link.directory import DirectoryIndex
+from oms.venue.link.window import LoggedIn
 from oms.wire import ouch, soupbin
 from oms.wire import ouch_messages as m
 

@@ -4,11 +4,11 @@ import itertools
 from contextlib import closing
 from pathlib import Path
 
-from oms.history.following import follow, open_projector
-from oms.history.store import FILE, Store
 from oms.messages import admin_commands as ac
 from oms.messages.commands import Act, Login
 from oms.messages.enums import Protocol, SessionOption
+from oms.venue.history.store import FILE, Store
+from oms.venue.history.writing.following import follow, open_projector
 from tests.support.link_venue import CLUSTER_ID
 from tests.unit.gateways import readers
 from tests.unit.gateways.served_api import HttpAnswer, ServedApi, order

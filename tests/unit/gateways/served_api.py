@@ -17,8 +17,8 @@ import websockets.asyncio.client as ws
 
 from oms.admin.genesis import ADMIN_USER_ID
 from oms.admin.operation import ApiSecrets
-from oms.gateways.api.past_days import NO_TABLES
 from oms.gateways.api.service import ApiService
+from oms.gateways.api.stored.past_days import NO_TABLES
 from oms.gateways.api.venue_facts import NO_SIMULATION, HostFiles, Simulation
 from oms.gateways.certificate import Certificate
 from oms.gateways.http.admin.performing import HostFacts

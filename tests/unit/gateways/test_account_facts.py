@@ -7,9 +7,9 @@ from msgspec.structs import astuple
 
 from oms.admin.limits_and_fees import set_collateral
 from oms.bounds import EVENT_BYTES
-from oms.gateways.api import past_days
-from oms.gateways.api.day_trades import DayTrades
-from oms.gateways.api.text import read_time
+from oms.gateways.api.orders.day_trades import DayTrades
+from oms.gateways.api.schema.text import read_time
+from oms.gateways.api.stored import past_days
 from oms.messages import admin_commands as ac
 from oms.messages.enums import EventKind, KillScope, RiskField, RiskScope, ShortSale
 from oms.messages.event_records import unpack_event

@@ -4,12 +4,12 @@ from decimal import Decimal
 
 import pytest
 
-from oms.gateways.api import past_days
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.trade_history import TradeHistory
-from oms.history.queries.day_queries import DayQuery
+from oms.gateways.api.following.trade_history import TradeHistory
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.stored import past_days
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase
+from oms.venue.history.queries.day_queries import DayQuery
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, AlpacaTrader, column, values
 from tests.unit.gateways.served_api import play
 

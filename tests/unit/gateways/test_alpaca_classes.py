@@ -5,7 +5,7 @@ import json
 
 import pytest
 
-from oms.gateways.api.text import write_time
+from oms.gateways.api.schema.text import write_time
 from oms.messages import admin_commands as ac
 from oms.messages.enums import DayLimit, Phase
 from tests.unit.gateways.alpaca_trader import AlpacaTrader
@@ -533,5 +533,5 @@ def test_a_database_that_lacks_a_replace_gives_no_order_older_terms(tmp_path, mo
         assert "replaced orders" not in await notice(served)
         assert (await call(served, "GET", path))["qty"] == "5"
 
-    monkeypatch.setattr("oms.gateways.api.past_days.FRESH_WITHIN_S", 0)
+    monkeypatch.setattr("oms.gateways.api.stored.past_days.FRESH_WITHIN_S", 0)
     play(scenario)

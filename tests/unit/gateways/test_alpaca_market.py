@@ -5,12 +5,12 @@ from urllib.parse import urlencode
 
 import pytest
 
-from oms.gateways.api.text import read_time, write_time
+from oms.gateways.api.schema.text import read_time, write_time
 from oms.gateways.dialects.alpaca.market import MARKET
 from oms.gateways.dialects.alpaca.market_rows import size
 from oms.messages import admin_commands as ac
 from oms.messages.enums import KillScope, Phase, Restriction, Side
-from oms.timetable.timetable import Timetable
+from oms.venue.timetable.timetable import Timetable
 from tests.support.documented import check, check_parameters
 from tests.unit.gateways.alpaca_market_table import ENDPOINTS, NOT_OFFERED
 from tests.unit.gateways.served_api import ServedApi, play

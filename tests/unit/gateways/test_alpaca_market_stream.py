@@ -8,7 +8,7 @@ import msgspec
 import pytest
 import websockets.asyncio.client as ws
 
-from oms.gateways.api import client_stream, outbox
+from oms.gateways.api.streams import client_stream, outbox
 from oms.gateways.dialects import connection
 from oms.gateways.dialects.alpaca import market_feed
 from oms.messages.enums import Phase, Side

@@ -10,10 +10,10 @@ import pytest
 from oms.gateways.dialects.alpaca.dialect import ALPACA, TRADING
 from oms.gateways.dialects.alpaca.market import MARKET
 from oms.gateways.dialects.alpaca.notes import PLAIN, OrderNote, read_note
-from oms.history.queries import stored_orders
-from oms.history.store import Store
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase
+from oms.venue.history.queries import stored_orders
+from oms.venue.history.store import Store
 from tests.support.documented import check_parameters
 from tests.unit.gateways import alpaca_trading_table as table
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, AlpacaTrader, column, values

@@ -4,9 +4,9 @@ import json
 
 import websockets.asyncio.client as ws
 
-from oms.gateways.api import contract as c
-from oms.gateways.api.account_queries import AccountQueries
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.queries.account_queries import AccountQueries
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.dialects.alpaca.words import WORDS
 from oms.messages.words import ORDER_EVENTS
 from tests.unit.gateways.served_api import ServedApi, play, secret_of

@@ -4,7 +4,7 @@ from concurrent.futures import Future
 from random import Random
 from types import SimpleNamespace
 
-from oms.gateways.api.deadlines import Deadlines
+from oms.gateways.api.nodes.deadlines import Deadlines
 from tests.support.seeds import seed_of_this_run
 
 

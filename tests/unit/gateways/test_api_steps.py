@@ -9,7 +9,11 @@ import pytest
 import websockets
 
 from oms.bounds import EVENT_BYTES
-from oms.gateways.api import books, channels, contract, followed_topic, order_states, steps
+from oms.gateways.api import steps
+from oms.gateways.api.following import channels
+from oms.gateways.api.nodes import books, followed_topic
+from oms.gateways.api.orders import order_states
+from oms.gateways.api.schema import contract
 from oms.gateways.api.storage import record_log
 from oms.gateways.grpc.messages import to_bytes_in_steps, to_message
 from oms.gateways.itch.days import Day
@@ -202,7 +206,7 @@ def test_a_books_load_divides_a_long_entry(monkeypatch):
 
 
 def test_a_search_finds_orders_that_move_during_its_pauses(monkeypatch, in_pauses):
-    monkeypatch.setattr("oms.gateways.api.order_table._SEARCHED_AT_ONCE", 2)
+    monkeypatch.setattr("oms.gateways.api.orders.order_table._SEARCHED_AT_ONCE", 2)
 
     async def scenario(api):
         def change():

@@ -9,10 +9,10 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from oms.datadir.paper_mark import PaperMark
-from oms.gateways.api import bar_pages
-from oms.gateways.api.text import read_time, write_time
-from oms.history.queries import stored_trades
-from oms.history.queries.minutes import DAY_NS, FOREVER, MINUTE_NS
+from oms.gateways.api.handlers import bar_pages
+from oms.gateways.api.schema.text import read_time, write_time
+from oms.venue.history.queries import stored_trades
+from oms.venue.history.queries.minutes import DAY_NS, FOREVER, MINUTE_NS
 from tests.unit.gateways.served_api import play
 from tests.unit.gateways.test_alpaca_market import get
 from tests.unit.gateways.traded_market import with_api_key

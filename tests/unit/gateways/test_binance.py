@@ -10,9 +10,9 @@ from urllib.parse import urlencode
 
 import pytest
 
-from oms.gateways.api import fields
 from oms.gateways.api.names import Names
-from oms.gateways.api.problems import CODES
+from oms.gateways.api.schema import fields
+from oms.gateways.api.schema.problems import CODES
 from oms.gateways.dialects.alpaca.dialect import ALPACA
 from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.dialects.table import Dialect

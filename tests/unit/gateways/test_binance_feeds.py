@@ -10,7 +10,7 @@ import pytest
 import websockets.asyncio.client as ws
 from websockets.exceptions import InvalidStatus
 
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.dialects.binance import feeds
 from oms.gateways.dialects.binance.depth import DepthUpdates
 from oms.gateways.itch.days import Days
@@ -152,7 +152,7 @@ def test_a_lasting_fault_reloads_the_books_only_after_a_pause(monkeypatch, pause
         assert served.log.getvalue().count("books_fault") == loads
         served.log.truncate(served.log.seek(0))
 
-    monkeypatch.setattr("oms.gateways.api.books.RELOAD_PAUSE_S", pause_s)
+    monkeypatch.setattr("oms.gateways.api.nodes.books.RELOAD_PAUSE_S", pause_s)
     play(scenario)
 
 

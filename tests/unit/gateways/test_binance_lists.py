@@ -2,7 +2,7 @@
 
 import pytest
 
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.dialects.binance import names as binance_names
 from oms.messages import admin_commands as ac
 from oms.messages.enums import DayLimit, Phase

@@ -5,7 +5,7 @@ from decimal import Decimal
 
 import pytest
 
-from oms.gateways.api import contract as c
+from oms.gateways.api.schema import contract as c
 from oms.gateways.dialects.binance.market_buys import payable_quantity
 from oms.messages import admin_commands as ac
 from tests.unit.gateways.binance_client import call, column, error, other_enters, user_stream

@@ -4,7 +4,7 @@ from decimal import Decimal
 
 import pytest
 
-from oms.gateways.api import contract as c
+from oms.gateways.api.schema import contract as c
 from oms.gateways.dialects.binance.order_terms import quantity_for
 from oms.messages import admin_commands as ac
 from tests.support.documented import check

@@ -3,7 +3,7 @@
 from types import SimpleNamespace
 from unittest.mock import Mock
 
-from oms.gateways.api import contract as c
+from oms.gateways.api.schema import contract as c
 from oms.gateways.dialects.binance.account import balances
 from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.messages import admin_commands as ac

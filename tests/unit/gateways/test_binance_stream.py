@@ -6,7 +6,7 @@ import json
 import pytest
 import websockets.asyncio.client as ws
 
-from oms.gateways.api import stream as api_stream
+from oms.gateways.api.streams import stream as api_stream
 from oms.gateways.dialects.binance.klines import INTERVALS
 from oms.gateways.dialects.binance.market import WORDS
 from oms.messages.words import ORDER_EVENTS

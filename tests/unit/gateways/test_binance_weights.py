@@ -3,7 +3,7 @@
 import pytest
 from websockets.exceptions import InvalidStatus
 
-from oms.gateways.api.request_weights import HEAVIEST
+from oms.gateways.api.auth.request_weights import HEAVIEST
 from oms.gateways.dialects.binance import weights
 from oms.gateways.dialects.binance.dialect import BINANCE
 from tests.unit.gateways import binance_client as binance

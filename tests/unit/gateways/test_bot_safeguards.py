@@ -13,7 +13,7 @@ import msgspec
 import pytest
 from websockets.exceptions import ConnectionClosed, InvalidStatus
 
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.dialects.alpaca import fractional_orders
 from oms.gateways.dialects.table import DialectRequest
 from oms.gateways.http.hooks import NO_HTTP_HOOKS

@@ -6,11 +6,13 @@ import json
 import msgspec
 import pytest
 
-from oms.gateways.api import channel_load, entries, order_queries
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.questions import Questions
+from oms.gateways.api.entry import entries
+from oms.gateways.api.following import channel_load
+from oms.gateways.api.nodes.questions import Questions
+from oms.gateways.api.nodes.requests import Requests
+from oms.gateways.api.queries import order_queries
 from oms.gateways.api.repeats import REPEATED_WITHIN_S
-from oms.gateways.api.requests import Requests
+from oms.gateways.api.schema.problems import Refusal
 from oms.messages.enums import Side
 from tests.unit.gateways import test_alpaca, test_binance
 from tests.unit.gateways.alpaca_trader import AlpacaTrader

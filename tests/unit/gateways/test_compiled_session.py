@@ -6,7 +6,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from oms import bounds
-from oms.plane.link import OuchSessionBase
+from oms.venue.plane.link import OuchSessionBase
 from oms.wire import soupbin
 from oms.wire.errors import ProtocolError
 from tests.unit.gateways.lines import OUCH

@@ -14,8 +14,8 @@ from oms.gateways.connection_limit import ConnectionLimit
 from oms.gateways.grpc import connections
 from oms.gateways.grpc import server as grpc_server
 from oms.gateways.http import protocol
-from oms.metrics.sheet import Sheet
 from oms.runtime.process_log import Log
+from oms.venue.metrics.sheet import Sheet
 from tests.support.certificates import certificate_in, make_certificate
 from tests.unit.gateways import served_api
 from tests.unit.gateways.test_tls_handshakes import wait_closed

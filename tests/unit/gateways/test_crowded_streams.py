@@ -6,8 +6,8 @@ from functools import partial
 
 import pytest
 
-from oms.gateways.api import outbox, stream
-from oms.gateways.api.turns import Pacing, Turns
+from oms.gateways.api.streams import outbox, stream
+from oms.gateways.api.streams.turns import Pacing, Turns
 from oms.gateways.dialects.binance import feeds
 from oms.messages.enums import Side
 from tests.unit.gateways import test_alpaca_market_stream as alpaca

@@ -5,8 +5,8 @@ import io
 
 import pytest
 
-from oms.gateways.api import questions
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.nodes import questions
+from oms.gateways.api.schema.problems import Refusal
 from oms.messages import link
 from oms.messages.admin_commands import AddParticipant
 from oms.messages.commands import Login

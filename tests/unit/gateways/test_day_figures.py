@@ -6,8 +6,10 @@ from decimal import Decimal
 import pytest
 
 from oms.datadir.paper_mark import PaperMark
-from oms.gateways.api import account_history, order_states, past_days
-from oms.gateways.api.previous_close import previous_closes
+from oms.gateways.api.following import account_history
+from oms.gateways.api.orders import order_states
+from oms.gateways.api.prices.previous_close import previous_closes
+from oms.gateways.api.stored import past_days
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, column, values

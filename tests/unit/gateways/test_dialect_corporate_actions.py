@@ -5,8 +5,8 @@ from unittest import mock
 
 import pytest
 
-from oms.gateways.api import past_days
-from oms.gateways.api.previous_close import previous_close
+from oms.gateways.api.prices.previous_close import previous_close
+from oms.gateways.api.stored import past_days
 from oms.messages import admin_commands as ac
 from oms.messages.enums import KillScope, Phase
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, column, values

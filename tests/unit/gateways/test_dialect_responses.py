@@ -5,9 +5,9 @@ from collections.abc import AsyncIterator
 
 import pytest
 
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.stream import Stream
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.api.stream_end import End
+from oms.gateways.api.streams.stream import Stream
 from oms.gateways.dialects.alpaca.dialect import ALPACA
 from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.dialects.table import DialectRequest, Operation, Response, StreamedResponse

@@ -8,10 +8,10 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from oms.datadir import drill_mark
-from oms.gateways.api.candles import Interval
-from oms.gateways.api.computed_bars import ComputedPast
-from oms.gateways.api.text import read_time, write_time
-from oms.history.queries.minutes import DAY_MINUTES, DAY_NS, FOREVER, MINUTE_NS
+from oms.gateways.api.prices.candles import Interval
+from oms.gateways.api.prices.computed_bars import ComputedPast
+from oms.gateways.api.schema.text import read_time, write_time
+from oms.venue.history.queries.minutes import DAY_MINUTES, DAY_NS, FOREVER, MINUTE_NS
 from tests.unit.gateways.served_api import play
 from tests.unit.gateways.test_alpaca_market import get, pages_of
 from tests.unit.gateways.test_binance_trading_methods import hooks_in

@@ -6,12 +6,14 @@ from contextlib import closing
 
 import pytest
 
-from oms.gateways.api import contract, order_states, past_days
-from oms.gateways.api.live_orders import LiveOrders
+from oms.gateways.api.following.live_orders import LiveOrders
+from oms.gateways.api.orders import order_states
+from oms.gateways.api.schema import contract
+from oms.gateways.api.stored import past_days
 from oms.gateways.grpc.messages import to_message
-from oms.history.queries import day_queries
-from oms.history.store import FILE, Store
 from oms.messages.enums import Side
+from oms.venue.history.queries import day_queries
+from oms.venue.history.store import FILE, Store
 from tests.properties.test_history_gaps import log_without, update
 from tests.support.seeds import seed_of_this_run
 from tests.unit.gateways import binance_client
@@ -311,7 +313,7 @@ def test_a_list_is_not_empty_because_a_node_has_begun_the_next_day(kind, monkeyp
     async def scenario(api):
         trade(TradedMarket(api), 1)
         await api.log_in()
-        monkeypatch.setattr("oms.gateways.api.reader.EventReader.know_day", know_later_day)
+        monkeypatch.setattr("oms.gateways.api.nodes.reader.EventReader.know_day", know_later_day)
         assert (await api.call("GET", f"/v1/{kind}?account=A1&{today(api)}")).status == 503
 
     play(scenario)

@@ -3,10 +3,10 @@
 import pytest
 
 from oms.bounds import EVENT_BYTES, SCALE_CHANGES_MAX
-from oms.gateways.api import past_days
-from oms.link.directory import DirectoryIndex
+from oms.gateways.api.stored import past_days
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_event
+from oms.venue.link.directory import DirectoryIndex
 from tests.unit.gateways.served_api import play
 from tests.unit.gateways.test_alpaca_account import OAK, fill, profit_of_the_day, without_shares
 from tests.unit.gateways.test_fix_plain import outbound

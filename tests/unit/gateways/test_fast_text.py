@@ -8,9 +8,9 @@ import pytest
 from hypothesis import given, seed
 from hypothesis import strategies as st
 
-from oms.gateways.api.field_errors import read_query
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.text import read_time, write_time
+from oms.gateways.api.schema.field_errors import read_query
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.schema.text import read_time, write_time
 from oms.gateways.dialects.alpaca.words import uuid_of
 from tests.support.seeds import seed_of_this_run
 

@@ -5,7 +5,8 @@ from itertools import cycle
 
 import pytest
 
-from oms.gateways.api import account_history, past_days
+from oms.gateways.api.following import account_history
+from oms.gateways.api.stored import past_days
 from oms.gateways.dialects.alpaca import holdings
 from oms.messages import admin_commands as ac
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, column, values

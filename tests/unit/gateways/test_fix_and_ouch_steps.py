@@ -17,10 +17,10 @@ from oms.gateways.login_throttle import SESSION_PASSWORDS
 from oms.gateways.revocation import ValidPasswords
 from oms.gateways.tcp import replayer
 from oms.gateways.tcp.connection import Connection
-from oms.link.steps import BUSY_STEP_NS_MAX
 from oms.messages.enums import SessionOption
 from oms.messages.link import ReplayEvents, ReplaySession
 from oms.runtime.process_log import Log
+from oms.venue.link.steps import BUSY_STEP_NS_MAX
 from oms.wire import open_orders
 from tests.support.link_venue import NODES, SESSION, LinkVenue
 from tests.unit.gateways.fix_agreement import agree

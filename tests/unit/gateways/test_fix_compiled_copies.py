@@ -10,11 +10,11 @@ from oms.bounds import EVENT_BYTES
 from oms.gateways.fix.copies import read_copies
 from oms.gateways.fix.order_sums import sums_at
 from oms.gateways.fix.outbound import Outbound
-from oms.link.directory import DirectoryIndex
-from oms.link.window import LoggedIn
 from oms.messages.enums import EventFlag, EventKind
 from oms.messages.event_records import EVENT, lead_of, names_at, unpack_event, unpack_events
 from oms.reference.engine import Engine
+from oms.venue.link.directory import DirectoryIndex
+from oms.venue.link.window import LoggedIn
 from oms.wire.fix_reports import UnnamedOrders, originals
 from tests.properties.copying import CopyGenerator, LinkCopyGenerator
 from tests.properties.test_history import pack

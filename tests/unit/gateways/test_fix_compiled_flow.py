@@ -7,13 +7,13 @@ import pytest
 from oms.gateways.fix.logon import Terms
 from oms.gateways.fix.versions import VERSIONS
 from oms.gateways.tcp.actions import ListOrders
-from oms.link.directory import DirectoryIndex
-from oms.link.window import LoggedIn
 from oms.messages import admin_commands as ac
 from oms.messages.commands import Login
 from oms.messages.enums import Phase
 from oms.messages.event_records import unpack_events
 from oms.messages.records import RULES_KNOWN
+from oms.venue.link.directory import DirectoryIndex
+from oms.venue.link.window import LoggedIn
 from tests.support.link_venue import NOW_NS, LinkVenue
 from tests.support.older_rules import begin_with_rules
 from tests.support.seeds import seed_of_this_run

@@ -18,7 +18,6 @@ from oms.gateways.fix.dictionary import TEXTS, load
 from oms.gateways.fix.executions import EXEC_TYPES
 from oms.gateways.fix.reports import Reporter
 from oms.gateways.fix.versions import UNSUPPORTED_APPL_VERSION, VERSIONS
-from oms.link.directory import DirectoryIndex
 from oms.messages.enums import (
     CommandKind,
     EventFlag,
@@ -35,6 +34,7 @@ from oms.messages.enums import (
 from oms.messages.event_records import PLACES, place_of
 from oms.messages.reasons import CancelReason, NameReject, RejectReason, RestatedReason
 from oms.messages.terms import TERMS
+from oms.venue.link.directory import DirectoryIndex
 from oms.wire.fix import encode, parse
 from tests.support.foreign_dictionary import foreign_dictionary
 from tests.support.link_venue import NOW_NS

@@ -19,8 +19,8 @@ from oms.gateways.fix.request_fields import HARMLESS_ROWS, HONORED_ROWS, RULES, 
 from oms.gateways.fix.screening import screen
 from oms.gateways.fix.translate import REQUESTS, ListedOrder, Translator
 from oms.gateways.fix.versions import VERSIONS
-from oms.link.directory import DirectoryIndex
 from oms.messages.reasons import RejectReason
+from oms.venue.link.directory import DirectoryIndex
 from tests.support.link_venue import LinkVenue
 from tests.unit.gateways.fix_line import DICTIONARIES
 

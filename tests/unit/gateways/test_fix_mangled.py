@@ -14,11 +14,11 @@ from oms.gateways.fix.logon import Shared
 from oms.gateways.fix.session import Session, State
 from oms.gateways.fix.versions import VERSIONS, version_fields
 from oms.gateways.tcp.actions import Action, CheckPassword, Close, Replay, StartLogin
-from oms.link.window import LoggedIn
 from oms.messages.commands import Command, Login, OrderCommand
 from oms.messages.enums import SessionSetting
 from oms.messages.link import Push
 from oms.messages.packing import pack_batch
+from oms.venue.link.window import LoggedIn
 from oms.wire.fix import Field, encode
 from oms.wire.fix_values import write_time
 from tests.support.link_venue import NOW_NS, LinkVenue

@@ -9,8 +9,8 @@ from oms.gateways.fix.session import LOGON_BEFORE_NS
 from oms.gateways.fix_md.conversation import ASK_AGAIN_NS, WRONG_FIRST_NUMBER
 from oms.gateways.fix_md.session import INBOX_BYTES_MAX, TURN_BYTES
 from oms.gateways.tcp.actions import PauseReading, ResumeReading
-from oms.link.directory import NOBODY
 from oms.messages.enums import Protocol
+from oms.venue.link.directory import NOBODY
 from oms.wire.fix_values import NS
 from tests.support.fix_books import book_request
 from tests.support.seeds import seed_of_this_run

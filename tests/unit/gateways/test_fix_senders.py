@@ -4,10 +4,10 @@ import pytest
 
 from oms.config.fix import FixSettings
 from oms.gateways.fix.senders import Senders
-from oms.link.directory import DirectoryIndex
 from oms.messages import admin_commands as ac
 from oms.messages.commands import Login
 from oms.messages.enums import Protocol, SessionOption
+from oms.venue.link.directory import DirectoryIndex
 from tests.support.link_venue import LinkVenue
 from tests.unit.gateways.fix_agreement import SESSION
 

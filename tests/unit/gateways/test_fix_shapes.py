@@ -12,8 +12,8 @@ from oms.gateways.fix.logon import Terms
 from oms.gateways.fix.request_fields import RULES, UNCLASSIFIED, Use
 from oms.gateways.fix.shapes import MISSES_BEFORE_SAMPLING, SAMPLE_EVERY
 from oms.gateways.fix.versions import VERSIONS
-from oms.link.directory import DirectoryIndex
 from oms.messages.enums import SessionOption, SessionSetting
+from oms.venue.link.directory import DirectoryIndex
 from oms.wire.fix import DATA_FIELDS
 from tests.support.seeds import seed_of_this_run
 from tests.unit.gateways.fix_twins import ELM_ISIN, OAK_ISIN, SETTINGS, TIME, Twins, fields_of

@@ -5,8 +5,8 @@ import pytest
 
 from oms.bounds import EVENT_BYTES
 from oms.gateways.fix.reports import Reporter
-from oms.link.directory import DirectoryIndex
 from oms.messages.enums import EventFlag, EventKind, FixVersion, OrdType, Side, Trigger
+from oms.venue.link.directory import DirectoryIndex
 from tests.support.link_venue import NOW_NS
 from tests.unit.gateways.test_fix_dictionaries import named, record
 from tests.unit.gateways.test_fix_plain import NAMES, SESSION

@@ -5,7 +5,7 @@ from grpc import StatusCode
 from msgspec.structs import replace
 
 from oms.gateways.api.full_tables import FullTables, with_table
-from oms.gateways.api.problems import CODES, Refusal
+from oms.gateways.api.schema.problems import CODES, Refusal
 from oms.gateways.dialects.alpaca.dialect import ALPACA
 from oms.gateways.dialects.binance.errors import translate_error
 from oms.gateways.grpc.refusals import status_of

@@ -17,11 +17,11 @@ from oms.datadir.gateway_kinds import KINDS
 from oms.datadir.programs import PROGRAMS
 from oms.gateways import process
 from oms.gateways.binary.main import Gateway
-from oms.link.directory import DirectoryIndex
 from oms.messages.rule_versions import RULES_SERVED
 from oms.messages.views import Directory
 from oms.runtime.process_log import Log
 from oms.service.exit_codes import exit_code
+from oms.venue.link.directory import DirectoryIndex
 from tests.support.key_files import make_keys
 
 

@@ -9,8 +9,8 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from oms.admin.instruments import UNSIGNED
 from oms.bounds import ACT_COMMANDS_MAX, COMMAND_BYTES
-from oms.gateways.api import acts
-from oms.gateways.api.identity import signed_text
+from oms.gateways.api.auth.identity import signed_text
+from oms.gateways.api.nodes import acts
 from oms.messages import admin_commands as ac
 from oms.messages.commands import Act
 from oms.messages.enums import CredentialKind, LaterKind

@@ -229,7 +229,7 @@ def test_an_id_is_free_as_soon_as_the_next_day_begins(bracket) -> None:
 
 
 def test_a_repeat_of_a_dropped_order_places_no_order_and_names_the_first(monkeypatch) -> None:
-    monkeypatch.setattr("oms.gateways.api.order_states.CLOSED_MAX", 2)
+    monkeypatch.setattr("oms.gateways.api.orders.order_states.CLOSED_MAX", 2)
 
     async def scenario(api: ServedApi) -> None:
         await api.log_in()

@@ -4,7 +4,7 @@ from datetime import date, datetime, timedelta
 
 from oms.messages.admin_commands import EndDay
 from oms.messages.enums import Phase
-from oms.timetable.timetable import Timetable
+from oms.venue.timetable.timetable import Timetable
 from tests.support.link_venue import start_day
 from tests.support.timetables import EXCHANGE, timetable
 from tests.unit.gateways import test_alpaca as alpaca

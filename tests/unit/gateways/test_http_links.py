@@ -7,7 +7,7 @@ import msgspec
 import pytest
 
 from oms.bounds import EVENT_BYTES
-from oms.gateways.api.past_days import PastDays
+from oms.gateways.api.stored.past_days import PastDays
 from oms.messages.admin_commands import SplitShares
 from oms.messages.commands import NewLink, ReplaceOrder
 from oms.messages.enums import EventKind, OrdType, Phase, Side

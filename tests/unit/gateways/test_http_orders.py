@@ -324,7 +324,7 @@ def test_a_late_query_of_the_gateway_is_not_reported_as_the_orders_outcome(monke
     async def scenario(api: ServedApi) -> None:
         await api.log_in()
         with monkeypatch.context() as patch:
-            patch.setattr("oms.gateways.api.requests.SURVEY_WITHIN_MS", -500)
+            patch.setattr("oms.gateways.api.nodes.requests.SURVEY_WITHIN_MS", -500)
             first = await api.call("POST", "/v1/orders", order("x-1"))
         assert (first.status, first.body["code"]) == (503, "UNAVAILABLE")
         assert (await api.call("POST", "/v1/orders", order("x-1"))).status == 201

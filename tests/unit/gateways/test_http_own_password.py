@@ -3,9 +3,9 @@
 import asyncio
 
 from oms.gateways.http import own_password
-from oms.link.directory import NOBODY, DirectoryIndex
 from oms.messages.enums import Protocol
 from oms.messages.passwords import is_right_password
+from oms.venue.link.directory import NOBODY, DirectoryIndex
 from tests.unit.gateways.administered_api import PASSWORD, play_administered
 from tests.unit.gateways.served_api import order
 

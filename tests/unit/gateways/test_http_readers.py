@@ -3,10 +3,10 @@
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from oms.gateways.api import order_queries
-from oms.link.directory import NOBODY, DirectoryIndex
+from oms.gateways.api.queries import order_queries
 from oms.messages import admin_commands as ac
 from oms.messages.enums import CredentialKind, Protocol
+from oms.venue.link.directory import NOBODY, DirectoryIndex
 from tests.unit.gateways import credentials
 from tests.unit.gateways.readers import PASSWORD, add_users, as_owner
 from tests.unit.gateways.served_api import ServedApi, order, play, secret_of

@@ -7,8 +7,8 @@ from html import escape
 
 import msgspec
 
-from oms.gateways.api.problems import CODES
-from oms.gateways.api.routes import ROUTES
+from oms.gateways.api.handlers.routes import ROUTES
+from oms.gateways.api.schema.problems import CODES
 from oms.gateways.http import openapi, reference, reference_page
 from oms.gateways.http.admin.read_routes import READ_ROUTES
 from oms.gateways.http.pages import PAGES, openapi_json

@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from oms.gateways.api import order_states
+from oms.gateways.api.orders import order_states
 from oms.gateways.api.repeats import REPEATED_WITHIN_S
 from oms.messages.commands import Named, ReplaceOrder
 from tests.unit.gateways.served_api import order, play

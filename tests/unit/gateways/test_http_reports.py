@@ -14,18 +14,18 @@ import pytest
 from typer.testing import CliRunner
 
 from oms.cli.main import app
-from oms.gateways.api import past_days
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.stored import past_days
 from oms.gateways.http.reports import reading
 from oms.gateways.http.reports.cursors import Cursor, read_cursor
 from oms.gateways.http.reports.outdated import Present, unstored_days
-from oms.history import damage_mark
-from oms.history.following import follow, open_projector
-from oms.history.queries.progress import Position
-from oms.history.reports import REPORTS
-from oms.history.store import Store
 from oms.messages import admin_commands as ac
 from oms.messages.enums import CredentialKind, Entitlement, KillScope, Phase, Protocol
+from oms.venue.history import damage_mark
+from oms.venue.history.queries.progress import Position
+from oms.venue.history.reading.reports import REPORTS
+from oms.venue.history.store import Store
+from oms.venue.history.writing.following import follow, open_projector
 from tests.properties.test_history_gaps import log_without
 from tests.support.link_venue import CLUSTER_ID
 from tests.unit.gateways import credentials, readers

@@ -8,9 +8,9 @@ from collections.abc import Iterator
 import msgspec
 import pytest
 
-from oms.gateways.api.field_errors import read_json
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.stream_messages import Subscribe
+from oms.gateways.api.schema.field_errors import read_json
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.schema.stream_messages import Subscribe
 from oms.messages.admin_commands import AddInstrument
 from oms.messages.enums import Phase
 from tests.unit.gateways.served_api import ServedApi, order, play

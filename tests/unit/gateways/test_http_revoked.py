@@ -10,7 +10,7 @@ import websockets.asyncio.client as ws
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from websockets.exceptions import ConnectionClosed
 
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.dialects import key_secrets
 from oms.messages.enums import CredentialKind
 from tests.unit.gateways import credentials as c

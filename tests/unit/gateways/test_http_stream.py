@@ -7,7 +7,8 @@ import pytest
 import websockets
 from websockets.asyncio.client import ClientConnection
 
-from oms.gateways.api import contract, describe
+from oms.gateways.api import describe
+from oms.gateways.api.schema import contract
 from oms.gateways.itch.days import Days
 from oms.messages.admin_commands import Grant
 from oms.messages.enums import Phase
@@ -128,7 +129,7 @@ def test_a_fault_in_the_books_ends_nothing_else(monkeypatch: pytest.MonkeyPatch)
         async with api.stream() as socket:
             await subscribe(socket, channel="depth", symbol="OAK")
             await until(socket, "depth")
-            monkeypatch.setattr("oms.gateways.api.books.RELOAD_PAUSE_S", 3_600)
+            monkeypatch.setattr("oms.gateways.api.nodes.books.RELOAD_PAUSE_S", 3_600)
             monkeypatch.setattr(Days, "hear", lambda *_: 1 // 0)
             await subscribe(socket)
             assert (await api.call("POST", "/v1/orders", order("x-1"))).status == 201

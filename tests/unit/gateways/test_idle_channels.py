@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from oms.gateways.api import channels
+from oms.gateways.api.following import channels
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_event
 from oms.messages.link import Records

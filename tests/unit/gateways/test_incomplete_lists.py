@@ -2,7 +2,7 @@
 
 import pytest
 
-from oms.gateways.api import past_days
+from oms.gateways.api.stored import past_days
 from oms.messages import admin_commands as ac
 from tests.unit.gateways.alpaca_trader import AlpacaTrader
 from tests.unit.gateways.served_api import play

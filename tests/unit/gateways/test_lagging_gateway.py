@@ -3,7 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
-from oms.gateways.api import unseen_orders
+from oms.gateways.api.queries import unseen_orders
 from oms.messages.commands import NewLink
 from oms.messages.enums import EventKind, OrdType
 from oms.messages.event_records import unpack_events

@@ -14,7 +14,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from oms.gateways.certificate import Certificate
 from oms.gateways.numbers import GatewayNumbers
 from oms.gateways.order_timer import OrderTimer
-from oms.metrics.counted_log import CountedLog
+from oms.venue.metrics.counted_log import CountedLog
 from tests.support.link_venue import LinkVenue
 from tests.support.prometheus import complaints, values
 from tests.unit.gateways.fix_line import FIX

@@ -13,8 +13,8 @@ import pytest
 
 from oms._core.engine import Engine
 from oms.bounds import EVENT_BYTES
-from oms.gateways.api import order_states
-from oms.gateways.api.order_states import Fill, OrderStates
+from oms.gateways.api.orders import order_states
+from oms.gateways.api.orders.order_states import Fill, OrderStates
 from oms.gateways.api.storage import record_log
 from oms.gateways.api.storage.block_file import BlockFile
 from oms.gateways.api.storage.record_log import RecordLog

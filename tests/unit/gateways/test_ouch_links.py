@@ -4,12 +4,12 @@ import pytest
 from msgspec.structs import replace
 
 from oms.gateways.binary.links import NEXT_PART_BEFORE_NS
-from oms.link.directory import DirectoryIndex
 from oms.messages.commands import AccountQuery, NewLink
 from oms.messages.enums import OUCH_POLICY, Policy, TimeInForce
 from oms.messages.links import link_policy
 from oms.messages.reasons import RejectReason
 from oms.messages.signed import Signed
+from oms.venue.link.directory import DirectoryIndex
 from oms.wire import ouch, soupbin
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import Option, Tag, build_appendage

@@ -6,15 +6,15 @@ import pytest
 
 from oms.datadir import drill_mark, paper_mark
 from oms.datadir.paper_mark import PaperMark
-from oms.gateways.api import past_days
-from oms.gateways.api.previous_close import previous_close
+from oms.gateways.api.prices.previous_close import previous_close
 from oms.gateways.api.repeats import REPEATED_WITHIN_S
-from oms.gateways.api.text import NS, read_time, write_time
+from oms.gateways.api.schema.text import NS, read_time, write_time
+from oms.gateways.api.stored import past_days
 from oms.gateways.testvenue.midnight_hold import MidnightHold
-from oms.history.queries.minutes import DAY_NS
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase
-from oms.timetable import paper_days
+from oms.venue.history.queries.minutes import DAY_NS
+from oms.venue.timetable import paper_days
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, AlpacaTrader, column
 from tests.unit.gateways.served_api import order, play
 from tests.unit.gateways.test_alpaca_account import charge_10_basis_points, fill

@@ -12,11 +12,11 @@ import pytest
 from oms.admin.genesis import OWN_ACCOUNT, add_user
 from oms.gateways.tcp import password_pool
 from oms.gateways.tcp.actions import CheckPassword
-from oms.link.directory import NOBODY
 from oms.messages.admin_commands import Grant, OpenSession, SetCredential
 from oms.messages.commands import Login
 from oms.messages.enums import CredentialKind, Protocol
 from oms.messages.passwords import hash_password
+from oms.venue.link.directory import NOBODY
 from tests.support.link_venue import NODES, FakeClock
 from tests.unit.gateways.fix_line import FIX, FixLine
 from tests.unit.gateways.lines import OUCH, LetIn, Refused, Spoken

@@ -7,12 +7,12 @@ from pathlib import Path
 
 import pytest
 
-from oms.gateways.api.order_states import OrderStates
-from oms.gateways.api.past_days import DAYS_KEPT_MAX, PastDays
-from oms.gateways.api.problems import Refusal
-from oms.history import store
-from oms.history.queries.day_queries import DayQuery
+from oms.gateways.api.orders.order_states import OrderStates
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.stored.past_days import DAYS_KEPT_MAX, PastDays
 from oms.messages.order import OrderState, StoredOrder, write_standing
+from oms.venue.history import store
+from oms.venue.history.queries.day_queries import DayQuery
 
 SCHEMA = Path(store.__file__).with_name("schema.sql").read_text(encoding="utf-8")
 DATE = 20260302

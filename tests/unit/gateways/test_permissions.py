@@ -19,9 +19,11 @@ import pytest
 import websockets.asyncio.client as ws
 from google.protobuf.json_format import ParseDict
 
-from oms.gateways.api import contract as c
-from oms.gateways.api import link_members, links, past_days
-from oms.gateways.api.stream_messages import Subscribe
+from oms.gateways.api.entry import link_members
+from oms.gateways.api.handlers import links
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.stream_messages import Subscribe
+from oms.gateways.api.stored import past_days
 from oms.gateways.dialects.alpaca import market_feed
 from oms.gateways.dialects.alpaca.dialect import ALPACA
 from oms.gateways.dialects.alpaca.words import order_uuid
@@ -31,12 +33,12 @@ from oms.gateways.dialects.binance.session import METHODS
 from oms.gateways.dialects.binance.trading_methods import TRADING_METHODS, endpoint_of
 from oms.gateways.http.endpoint import Endpoint
 from oms.grpc import quorate_pb2 as pb
-from oms.history.following import follow, open_projector
-from oms.history.store import FILE, Store
 from oms.local.testvenue.control_server import ControlServer
 from oms.local.testvenue.controls import Controls
 from oms.messages.admin_commands import Grant
 from oms.messages.enums import Entitlement
+from oms.venue.history.store import FILE, Store
+from oms.venue.history.writing.following import follow, open_projector
 from tests.support.link_venue import CLUSTER_ID
 from tests.unit.gateways import permission_table as table
 from tests.unit.gateways import test_alpaca, test_binance

@@ -4,8 +4,8 @@ import msgspec
 import pytest
 
 from oms.gateways.binary.session import LINGER_NS
-from oms.link.asker import UNAVAILABLE_NS
 from oms.messages.link import Records, ReplaySession, Request
+from oms.venue.link.asker import UNAVAILABLE_NS
 from oms.wire import soupbin
 from tests.support.link_venue import NODES, SESSION, LinkVenue
 from tests.unit.gateways import ouch_session as rig

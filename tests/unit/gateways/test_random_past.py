@@ -13,11 +13,11 @@ import pytest
 from oms.cli import up_symbols
 from oms.config.venue_kind import PAPER_FILE
 from oms.datadir import paper_mark
-from oms.gateways.api import random_past
-from oms.gateways.api.candles import WEEK_MINUTES, Interval
-from oms.gateways.api.computed_bars import ComputedPast, RandomPast, computed_past
-from oms.gateways.api.text import read_time
-from oms.history.queries.minutes import DAY_MINUTES, DAY_NS, FOREVER, MINUTE_NS
+from oms.gateways.api.prices import random_past
+from oms.gateways.api.prices.candles import WEEK_MINUTES, Interval
+from oms.gateways.api.prices.computed_bars import ComputedPast, RandomPast, computed_past
+from oms.gateways.api.schema.text import read_time
+from oms.venue.history.queries.minutes import DAY_MINUTES, DAY_NS, FOREVER, MINUTE_NS
 
 BEGAN_NS = read_time("2026-03-04T15:23:20Z")
 NEW_YORK = ZoneInfo("America/New_York")

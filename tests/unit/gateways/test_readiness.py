@@ -8,8 +8,8 @@ from grpc_health.v1.health_pb2_grpc import HealthStub
 
 from oms.gateways.numbers import GatewayNumbers
 from oms.gateways.order_timer import OrderTimer
-from oms.metrics import server as metrics_server
 from oms.runtime.process_log import Log
+from oms.venue.metrics import server as metrics_server
 from tests.support.link_venue import NODES
 from tests.unit.gateways import served_api
 from tests.unit.grpc import served_grpc

@@ -4,7 +4,8 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from oms.gateways.api import missed_entry, past_days, recovery
+from oms.gateways.api.orders import missed_entry
+from oms.gateways.api.stored import past_days, recovery
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Phase, Side
 from tests.unit.gateways.alpaca_trader import ACCOUNT_ID

@@ -4,7 +4,7 @@ import random
 
 import pytest
 
-from oms.gateways.api import renumbering
+from oms.gateways.api.orders import renumbering
 from oms.messages.enums import Side, TimeInForce
 from tests.support.seeds import seed_of_this_run
 from tests.unit.gateways.served_api import play

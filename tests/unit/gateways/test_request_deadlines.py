@@ -10,9 +10,9 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from websockets.asyncio.client import connect
 
 from oms.admin.instruments import UNSIGNED
-from oms.gateways.api.identity import signed_text
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.text import write_time
+from oms.gateways.api.auth.identity import signed_text
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.schema.text import write_time
 from oms.gateways.http import server
 from oms.gateways.http.websocket import BatchingWebSocket
 from oms.messages.admin_commands import SetCredential
@@ -315,7 +315,7 @@ def test_the_rejection_of_one_copy_is_no_verdict_before_the_deadline():
 
 
 def test_a_query_that_the_log_does_not_answer_names_no_time_of_certainty(monkeypatch):
-    monkeypatch.setattr("oms.gateways.api.requests.SURVEY_WITHIN_MS", 1)
+    monkeypatch.setattr("oms.gateways.api.nodes.requests.SURVEY_WITHIN_MS", 1)
 
     async def scenario(api):
         await api.log_in()

@@ -5,7 +5,7 @@ import json
 
 import pytest
 
-from oms.gateways.api import past_days
+from oms.gateways.api.stored import past_days
 from oms.messages import admin_commands as ac
 from oms.messages.enums import Side, TimeInForce
 from tests.unit.gateways.served_api import order, play

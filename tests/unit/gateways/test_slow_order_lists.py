@@ -2,9 +2,9 @@
 
 import asyncio
 
-from oms.gateways.api import contract
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.questions import NODE_ANSWERS_S, Questions
+from oms.gateways.api.nodes.questions import NODE_ANSWERS_S, Questions
+from oms.gateways.api.schema import contract
+from oms.gateways.api.schema.problems import Refusal
 from oms.messages.link import GetOpenOrders
 from tests.unit.gateways.administered_api import play_administered
 from tests.unit.gateways.served_api import order, play

@@ -6,8 +6,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from oms.gateways.api.stream import Stream
-from oms.gateways.api.turns import Pacing
+from oms.gateways.api.streams.stream import Stream
+from oms.gateways.api.streams.turns import Pacing
 from tests.readers.bot_gateway import SkippingLoop
 
 

@@ -7,8 +7,9 @@ from unittest import mock
 import pytest
 from websockets.exceptions import ConnectionClosed
 
-from oms.gateways.api import names, requests
-from oms.gateways.api.channels import Channel
+from oms.gateways.api import names
+from oms.gateways.api.following.channels import Channel
+from oms.gateways.api.nodes import requests
 from oms.gateways.http import websocket_input
 from oms.messages.enums import Entitlement
 from oms.messages.reasons import RejectReason

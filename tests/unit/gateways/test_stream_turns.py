@@ -15,15 +15,15 @@ from websockets.frames import Frame, Opcode
 
 from oms.bounds import SEND_BUFFER_BYTES_MAX
 from oms.config import AccountConfig, InstrumentConfig, VenueConfig
-from oms.gateways.api import watched_state
-from oms.gateways.api.channels import Channel
+from oms.gateways.api.following.channels import Channel
 from oms.gateways.api.names import Names
-from oms.gateways.api.outbox import Broadcast, End, Outbox
-from oms.gateways.api.problems import Refusal
-from oms.gateways.api.stream_messages import Subscribed, Unsubscribed
-from oms.gateways.api.subscriptions import MarketSubscription
-from oms.gateways.api.turns import Pacing, Turns
-from oms.gateways.api.watched_state import WatchedState
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.schema.stream_messages import Subscribed, Unsubscribed
+from oms.gateways.api.streams import watched_state
+from oms.gateways.api.streams.outbox import Broadcast, End, Outbox
+from oms.gateways.api.streams.subscriptions import MarketSubscription
+from oms.gateways.api.streams.turns import Pacing, Turns
+from oms.gateways.api.streams.watched_state import WatchedState
 from oms.gateways.http.websocket import frames
 from oms.lab.venue import open_venue
 from oms.messages.event_dtype import EVENT_DTYPE

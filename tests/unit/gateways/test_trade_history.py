@@ -8,10 +8,11 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from oms.gateways.api import past_days, tape
-from oms.gateways.api.candles import Candle, Interval, candles
-from oms.gateways.api.previous_close import previous_close
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.following import tape
+from oms.gateways.api.prices.candles import Candle, Interval, candles
+from oms.gateways.api.prices.previous_close import previous_close
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.stored import past_days
 from oms.gateways.dialects import history
 from oms.messages.enums import Side
 from oms.messages.link import ReplayTopic

@@ -13,12 +13,12 @@ import msgspec
 
 from oms.bounds import EVENT_BYTES
 from oms.gateways.dialects.history import PublicTrade
-from oms.history.following import follow, open_projector
-from oms.history.store import FILE, Store
 from oms.messages import admin_commands as ac
 from oms.messages.commands import CancelOrder, ReplaceOrder
 from oms.messages.enums import OUCH_POLICY, CredentialKind, EventKind, Phase, Side, TimeInForce
 from oms.messages.event_records import unpack_auction, unpack_event
+from oms.venue.history.store import FILE, Store
+from oms.venue.history.writing.following import follow, open_projector
 from tests.support.link_venue import CLUSTER_ID
 from tests.unit.gateways.readers import as_owner
 from tests.unit.gateways.served_api import ServedApi

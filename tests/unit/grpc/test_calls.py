@@ -10,7 +10,7 @@ from google.rpc.error_details_pb2 import BadRequest, ErrorInfo, RetryInfo
 from grpc_health.v1 import health_pb2
 from grpc_health.v1.health_pb2_grpc import HealthStub
 
-from oms.gateways.api.problems import CODES, Refusal
+from oms.gateways.api.schema.problems import CODES, Refusal
 from oms.gateways.grpc.refusals import details_of, status_of
 from oms.gateways.grpc.server import MESSAGE_BYTES_MAX, SERVICE
 from oms.grpc import quorate_pb2 as pb

@@ -10,8 +10,8 @@ import msgspec
 import pytest
 from google.protobuf.descriptor import Descriptor, FieldDescriptor
 
-from oms.gateways.api import contract, stream_messages
-from oms.gateways.api.routes import ROUTES
+from oms.gateways.api.handlers.routes import ROUTES
+from oms.gateways.api.schema import contract, stream_messages
 from oms.gateways.grpc.methods import METHODS
 from oms.grpc import quorate_pb2 as pb
 

@@ -7,8 +7,8 @@ import grpc.aio
 import pytest
 from google.rpc.error_details_pb2 import ErrorInfo
 
-from oms.chaos.relay import Relays, Way
-from oms.gateways.api.text import write_time
+from oms.check.chaos.relay import Relays, Way
+from oms.gateways.api.schema.text import write_time
 from oms.gateways.grpc import server
 from oms.grpc import quorate_pb2 as pb
 from oms.grpc.quorate_pb2_grpc import QuorateStub

@@ -6,7 +6,8 @@ import contextlib
 import grpc
 import pytest
 
-from oms.gateways.api import client_stream, message_budget, outbox
+from oms.gateways.api import message_budget
+from oms.gateways.api.streams import client_stream, outbox
 from oms.gateways.grpc import server
 from oms.grpc import quorate_pb2 as pb
 from oms.grpc.quorate_pb2_grpc import QuorateStub

@@ -1,8 +1,8 @@
 """A gRPC client also learns that the reporting database is behind."""
 
-from oms.gateways.api import past_days
+from oms.gateways.api.stored import past_days
 from oms.grpc import quorate_pb2 as pb
-from oms.history.store import FILE
+from oms.venue.history.store import FILE
 from tests.unit.gateways.traded_market import write_database
 from tests.unit.grpc.served_grpc import order, play
 from tests.unit.grpc.test_calls import refusal

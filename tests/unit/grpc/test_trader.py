@@ -5,9 +5,9 @@ import contextlib
 import random
 from pathlib import Path
 
-from oms.chaos.grpc_trader import GrpcTrader
-from oms.chaos.http_identity import make_certificate
-from oms.chaos.trader import Gateways
+from oms.check.chaos.grpc_trader import GrpcTrader
+from oms.check.chaos.http_identity import make_certificate
+from oms.check.chaos.trader import Gateways
 from oms.check.history import Clock, read_history
 from oms.check.http_evidence import HttpStories
 from oms.check.verdict import Verdict

@@ -6,10 +6,6 @@ from contextlib import closing
 from pathlib import Path
 
 from oms.errors import StorageError
-from oms.history import checks, reports
-from oms.history.following import follow, open_projector
-from oms.history.pages import Page
-from oms.history.store import Store
 from oms.messages import words
 from oms.messages.admin_commands import Grant
 from oms.messages.enums import (
@@ -23,6 +19,11 @@ from oms.messages.enums import (
 from oms.messages.event_records import unpack_events
 from oms.messages.reasons import RejectReason
 from oms.reference.engine import Engine
+from oms.venue.history import checks
+from oms.venue.history.reading import reports
+from oms.venue.history.reading.pages import Page
+from oms.venue.history.store import Store
+from oms.venue.history.writing.following import follow, open_projector
 from tests.properties.generator import Generator
 from tests.properties.steps import Planned, Step, pack
 from tests.support.seeds import seed_of_this_run

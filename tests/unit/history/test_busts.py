@@ -2,9 +2,9 @@
 
 from contextlib import closing
 
-from oms.history.following import open_projector
-from oms.history.store import Store
 from oms.messages import admin_commands as ac
+from oms.venue.history.store import Store
+from oms.venue.history.writing.following import open_projector
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 from tests.unit.history.test_checks import broken
 

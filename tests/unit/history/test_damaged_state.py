@@ -9,10 +9,10 @@ from typer.testing import CliRunner
 
 from oms.cli.main import app
 from oms.errors import StorageError
-from oms.history import state_rows
-from oms.history.following import Keeper
-from oms.history.log_files import LogFile
-from oms.history.store import FILE
+from oms.venue.history import state_rows
+from oms.venue.history.log_files import LogFile
+from oms.venue.history.store import FILE
+from oms.venue.history.writing.following import Keeper
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 
 

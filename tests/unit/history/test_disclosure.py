@@ -7,9 +7,10 @@ from pathlib import Path
 
 import pytest
 
-from oms.history import checks, reports
-from oms.history.following import open_store
-from oms.history.store import FILE, Store
+from oms.venue.history import checks
+from oms.venue.history.reading import reports
+from oms.venue.history.store import FILE, Store
+from oms.venue.history.writing.following import open_store
 from tests.properties.test_history_gaps import update
 from tests.unit.history.days_by_hand import told
 from tests.unit.history.disputed_day import LATE, STH, disputed_day

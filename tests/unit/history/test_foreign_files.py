@@ -9,8 +9,8 @@ from typer.testing import CliRunner
 
 from oms.cli.main import app
 from oms.config import SettingsError
-from oms.history.store import FILE
 from oms.lab import Market
+from oms.venue.history.store import FILE
 from tests.support.file_trees import contents
 
 

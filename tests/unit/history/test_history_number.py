@@ -2,8 +2,8 @@
 
 from contextlib import closing
 
-from oms.history.gaps import history_of
-from oms.history.store import Store
+from oms.venue.history.gaps import history_of
+from oms.venue.history.store import Store
 
 RESTORE = "INSERT INTO admin VALUES (?, 0, 0, 0, 'RESTORE', 'APPLIED', json_object('history', ?))"
 GAP = "INSERT INTO gaps VALUES (?, 0, 20260302, ?)"

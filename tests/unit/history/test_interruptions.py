@@ -18,9 +18,9 @@ from typer.testing import CliRunner
 from oms.cli import progress as progress_module
 from oms.cli.main import app
 from oms.cli.report import export, tables
-from oms.history import following, projector
-from oms.history.rebuilding import SUFFIX
-from oms.history.store import FILE
+from oms.venue.history.store import FILE
+from oms.venue.history.writing import following, projector
+from oms.venue.history.writing.rebuilding import SUFFIX
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 
 EVENTS_PER_COMMIT = 40
@@ -28,7 +28,7 @@ TRADES = 40
 KILLED = f"""
 import contextlib, signal, sys
 from oms.cli import progress
-from oms.history import projector
+from oms.venue.history import projector
 
 @contextlib.contextmanager
 def killing(title, unit, **options):

@@ -14,11 +14,11 @@ from oms.bounds import BATCH_HEADER_BYTES, COMMAND_BYTES
 from oms.cli.main import app
 from oms.cli.report import tables as report_tables
 from oms.config import SettingsError
-from oms.history import stored_state
-from oms.history.following import Keeper, open_projector
-from oms.history.store import FILE, Store
 from oms.messages.enums import PostOnly
 from oms.messages.records import BATCH_HEADER
+from oms.venue.history.store import FILE, Store
+from oms.venue.history.writing import stored_state
+from oms.venue.history.writing.following import Keeper, open_projector
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 
 CLUSTER_ID = f"{1:016x}"

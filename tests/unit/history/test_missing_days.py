@@ -13,12 +13,12 @@ from typer.testing import CliRunner
 from oms.cli.main import app
 from oms.cli.report import book, itch, tables
 from oms.errors import InvalidArgument
-from oms.history.following import Keeper, open_projector
-from oms.history.gaps import missing_days
-from oms.history.store import FILE, Store
 from oms.lab.why.explain import explain
 from oms.messages import admin_commands as ac
 from oms.messages.enums import TimeInForce
+from oms.venue.history.gaps import missing_days
+from oms.venue.history.store import FILE, Store
+from oms.venue.history.writing.following import Keeper, open_projector
 from tests.properties.test_history_gaps import engine_after, log_without, update
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 

@@ -6,13 +6,13 @@ from contextlib import closing
 
 import pytest
 
-from oms.history import store as store_module
-from oms.history.checks import damaged
-from oms.history.completion import Completion
-from oms.history.following import open_store
-from oms.history.older_rows import awaits_replay
-from oms.history.store import FILE, Store, is_older
 from oms.messages.enums import TimeInForce
+from oms.venue.history import store as store_module
+from oms.venue.history.checks import damaged
+from oms.venue.history.store import FILE, Store, is_older
+from oms.venue.history.writing.completion import Completion
+from oms.venue.history.writing.following import open_store
+from oms.venue.history.writing.older_rows import awaits_replay
 from tests.properties.test_history_gaps import log_without, update
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 from tests.unit.history.test_reports import picked, refused, rows, said

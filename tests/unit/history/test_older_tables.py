@@ -13,10 +13,10 @@ import pytest
 from typer.testing import CliRunner
 
 from oms.cli.main import app
-from oms.history.following import Keeper, open_store
-from oms.history.order_rows import LOAD, load
-from oms.history.store import FILE, LAYOUT, Store, layout_of
 from oms.messages.order import OrderState
+from oms.venue.history.store import FILE, LAYOUT, Store, layout_of
+from oms.venue.history.writing.following import Keeper, open_store
+from oms.venue.history.writing.order_rows import LOAD, load
 from tests.unit.history.days_by_hand import told
 from tests.unit.history.two_days import two_days
 

@@ -12,11 +12,11 @@ import pytest
 from oms.datadir.history_failure import is_signaled
 from oms.errors import StorageError
 from oms.gateways.api import history_writer
-from oms.history.store import Store, tables_of
-from oms.link.announcer import PERIOD_NS, Announcer
 from oms.local.companions import report_keeper
-from oms.local.health_reports import reporting_findings
+from oms.local.health.reports import reporting_findings
 from oms.messages.link import AnnounceGateway, Gateways
+from oms.venue.history.store import Store, tables_of
+from oms.venue.link.announcer import PERIOD_NS, Announcer
 from tests.support.small_disk import small_disk
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 

@@ -4,9 +4,9 @@ import itertools
 import sqlite3
 from contextlib import closing
 
-from oms.history import pacing, stored_state
-from oms.history.following import Keeper
-from oms.history.store import FILE
+from oms.venue.history.store import FILE
+from oms.venue.history.writing import pacing, stored_state
+from oms.venue.history.writing.following import Keeper
 from tests.unit.history.days_by_hand import BUY, DaysByHand
 
 STEP_S = 0.000_01

@@ -6,9 +6,9 @@ from contextlib import closing
 
 import pytest
 
-from oms.history.pages import Page
-from oms.history.positions import BLOCK_BITS
-from oms.history.reports import REPORTS
+from oms.venue.history.reading.pages import Page
+from oms.venue.history.reading.positions import BLOCK_BITS
+from oms.venue.history.reading.reports import REPORTS
 from perf.report_workload import SELECTIONS, build, page_starts
 
 ROWS = 20

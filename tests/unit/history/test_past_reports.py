@@ -7,7 +7,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from oms.history.store import FILE
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import (
@@ -22,6 +21,7 @@ from oms.messages.enums import (
 )
 from oms.messages.packing import pack_batch
 from oms.messages.party_fields import shortened
+from oms.venue.history.store import FILE
 from tests.properties.test_export import compare
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 from tests.unit.history.test_reports import picked, refused, rows

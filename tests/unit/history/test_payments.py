@@ -7,14 +7,15 @@ from decimal import Decimal
 import pyarrow.parquet as pq
 import pytest
 
-from oms.history import pages, reports, splits
-from oms.history.following import follow, open_projector
-from oms.history.queries import corporate_actions
-from oms.history.store import FILE, Store
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import OUCH_POLICY, OrdType, Phase, Side, TimeInForce
 from oms.messages.packing import pack_batch
+from oms.venue.history import splits
+from oms.venue.history.queries import corporate_actions
+from oms.venue.history.reading import pages, reports
+from oms.venue.history.store import FILE, Store
+from oms.venue.history.writing.following import follow, open_projector
 from tests.support.older_rules import begin_with_rules
 from tests.support.oms_command import oms_here
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand, told

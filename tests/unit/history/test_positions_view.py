@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 from oms.bounds import PRICE_MAX
-from oms.history.checks import damaged
-from oms.history.following import follow, open_projector, open_store
-from oms.history.store import FILE, LAYOUT, Store, layout_of
+from oms.venue.history.checks import damaged
+from oms.venue.history.store import FILE, LAYOUT, Store, layout_of
+from oms.venue.history.writing.following import follow, open_projector, open_store
 from tests.support.seeds import seed_of_this_run
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand, told
 from tests.unit.history.two_days import two_days

@@ -12,8 +12,8 @@ from typer.testing import CliRunner
 from oms.cli.main import app
 from oms.cli.report import reports
 from oms.errors import QuorateError, StorageError
-from oms.history.postgres.source import open_source
-from oms.history.store import FILE, Store
+from oms.venue.history.postgres.source import open_source
+from oms.venue.history.store import FILE, Store
 from tests.support.small_disk import small_disk
 from tests.unit.history.test_positions_view import update
 from tests.unit.history.two_days import two_days

@@ -10,9 +10,9 @@ from oms._core import Engine
 from oms.cli.report import kept_tables, tables
 from oms.cli.report.places import ReportPaths
 from oms.config import SettingsError
-from oms.history import following
-from oms.history.keeper_presence import keeping
-from oms.history.store import tables_of
+from oms.venue.history.keeper_presence import keeping
+from oms.venue.history.store import tables_of
+from oms.venue.history.writing import following
 from tests.unit.history.days_by_hand import BUY, DaysByHand
 
 HOLD = "SELECT hold_e4 FROM balances WHERE account_id = 1 AND trading_date = 0"

@@ -13,8 +13,8 @@ from typer.testing import CliRunner
 
 from oms.cli.main import app
 from oms.config import SettingsError
-from oms.history.log_files import numbered
 from oms.messages.enums import Phase, TimeInForce
+from oms.venue.history.log_files import numbered
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 
 NAMES = ("=1+1", "-7", "+A", "@SUM(1)", "00012345678901234567", "1E5", 'a,"b"', "'x", "")

@@ -16,7 +16,7 @@ from typer.testing import CliRunner
 from oms.cli.main import app
 from oms.cli.report import reports, spool
 from oms.errors import StorageError
-from oms.history.store import FILE, LAYOUT
+from oms.venue.history.store import FILE, LAYOUT
 from perf.report_workload import build
 from tests.support.small_disk import small_disk
 

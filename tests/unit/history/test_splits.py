@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from oms.history.following import follow, open_projector
-from oms.history.store import Store
 from oms.messages.enums import Phase
+from oms.venue.history.store import Store
+from oms.venue.history.writing.following import follow, open_projector
 from tests.support.older_rules import begin_with_rules
 from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 from tests.unit.history.test_checks import FILLED, TICKET, broken, planted

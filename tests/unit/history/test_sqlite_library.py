@@ -9,11 +9,11 @@ from typer.testing import CliRunner
 
 from oms.cli.main import app
 from oms.errors import StorageError
-from oms.gateways.api.past_days import PastDays, Writer
-from oms.gateways.api.problems import Refusal
-from oms.history import sqlite_library
-from oms.history.store import FILE, Store
+from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.api.stored.past_days import PastDays, Writer
 from oms.lab import Market
+from oms.venue.history import sqlite_library
+from oms.venue.history.store import FILE, Store
 from tests.support.file_trees import contents
 
 BOTH_VERSIONS = r"SQLite 3\.37 or later .* SQLite 3\.36\.0"

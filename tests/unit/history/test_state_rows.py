@@ -7,12 +7,13 @@ from pathlib import Path
 
 import pytest
 
-from oms.history import following, state_migration, state_rows
-from oms.history.bridging import bridge
-from oms.history.checks import damaged
-from oms.history.engine_state import stored_engine
-from oms.history.state_rows import PART_BYTES_MAX, read_state, write_state
-from oms.history.store import FILE, LAYOUT, Store, layout_of
+from oms.venue.history import state_rows
+from oms.venue.history.checks import damaged
+from oms.venue.history.engine_state import stored_engine
+from oms.venue.history.state_rows import PART_BYTES_MAX, read_state, write_state
+from oms.venue.history.store import FILE, LAYOUT, Store, layout_of
+from oms.venue.history.writing import following, state_migration
+from oms.venue.history.writing.bridging import bridge
 from tests.unit.history.days_by_hand import BUY, SELL, told
 from tests.unit.history.test_positions_view import CLUSTER_ID, update
 from tests.unit.history.two_days import two_days

@@ -2,10 +2,10 @@
 
 import pytest
 
-from oms.history.standings import rest_of, standing_of
 from oms.messages.enums import TimeInForce
 from oms.messages.order import OrderState, StoredOrder
 from oms.messages.terms import NO_TERMS
+from oms.venue.history.standings import rest_of, standing_of
 
 ENTERED_NS = 1_767_605_400_013_000_001
 

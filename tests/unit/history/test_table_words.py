@@ -6,9 +6,9 @@ from contextlib import closing
 from importlib.resources import files
 from pathlib import Path
 
-from oms.history.reports import REPORTS
+from oms.venue.history.reading.reports import REPORTS
 
-SCHEMA = files("oms.history").joinpath("schema.sql").read_text("utf-8")
+SCHEMA = files("oms.venue.history").joinpath("schema.sql").read_text("utf-8")
 PAGE = Path("docs/reports.md").read_text("utf-8")
 CONTENTS = Path("docs/reference/report-contents.md").read_text("utf-8")
 MADE = re.compile(

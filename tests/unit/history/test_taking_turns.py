@@ -18,16 +18,16 @@ from oms.admin.requests import NoAnswer
 from oms.cli.report import tables as report_tables
 from oms.cli.report.places import ReportPaths
 from oms.config import SettingsError
-from oms.history import process_logs
-from oms.history.following import Keeper, LogIsBehindError, follow, open_projector
-from oms.history.store import Store, tables_of
+from oms.venue.history.store import Store, tables_of
+from oms.venue.history.writing import process_logs
+from oms.venue.history.writing.following import Keeper, LogIsBehindError, follow, open_projector
 from tests.properties.test_history import random_log
 from tests.support.seeds import seed_of_this_run
 from tests.unit.history.days_by_hand import told
 
 VENUES = 3
 ENTRIES = 250
-LINES_MAX = 1_500  # of oms/history, until somebody dies
+LINES_MAX = 1_500  # of oms/venue/history, until somebody dies
 CLUSTER_ID = "1"
 SAID = b'{"ts": 1, "node": "n1", "level": "info", "event": "started"}\n'
 
@@ -40,7 +40,7 @@ class Killed(BaseException):
 
 @contextlib.contextmanager
 def dying(lines: int) -> Iterator[None]:
-    """Kill the code within after so many lines of oms/history."""
+    """Kill the code within after so many lines of oms/venue/history."""
     left = lines
 
     def on_line(_frame: FrameType, what: str, _: object) -> Any:
@@ -53,7 +53,9 @@ def dying(lines: int) -> Iterator[None]:
     def on_call(frame: FrameType, _what: str, _: object) -> Any:
         code = frame.f_code
         return (
-            on_line if "/oms/history/" in code.co_filename and code.co_name != "exclusive" else None
+            on_line
+            if "/oms/venue/history/" in code.co_filename and code.co_name != "exclusive"
+            else None
         )
 
     before = sys.gettrace()

@@ -17,7 +17,7 @@ from oms.errors import StorageError
 from oms.local.companions import log_source
 from oms.local.companions.log_source import VenueLog
 from oms.messages import link
-from oms.replication.vote_file import VoteFile
+from oms.venue.replication.vote_file import VoteFile
 from tests.support.node_on_disk import NodeOnDisk
 
 ALL = [(index, b"%d" % index) for index in range(1, 10)]

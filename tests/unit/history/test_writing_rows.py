@@ -5,9 +5,9 @@ from contextlib import closing
 
 import pytest
 
-from oms.history.checks import damaged
-from oms.history.order_rows import ENTRY
-from oms.history.store import ROWS_PER_STATEMENT, Progress, Store, into
+from oms.venue.history.checks import damaged
+from oms.venue.history.store import ROWS_PER_STATEMENT, Progress, Store, into
+from oms.venue.history.writing.order_rows import ENTRY
 
 FIRST, SECOND = (Progress("1", index, index, "", 0, 0, "") for index in (1, 2))
 REPLACE_ENTRY = into("entries", 3)

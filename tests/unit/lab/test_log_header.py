@@ -11,8 +11,14 @@ import pytest
 
 from oms.check import log_source
 from oms.errors import InvalidArgument
-from oms.history.log_header import Description, SavedTerms, ScaledUnits, header_for, read_header
 from oms.lab import Market
+from oms.venue.history.log_header import (
+    Description,
+    SavedTerms,
+    ScaledUnits,
+    header_for,
+    read_header,
+)
 from tests.unit.lab.saved_days import oms, saved_backtest
 
 GOLDEN = Path(__file__).parents[2] / "golden"

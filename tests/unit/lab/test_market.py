@@ -7,9 +7,9 @@ from oms.client.orders import Canceled, DayBegan, Executed
 from oms.client.terms import Terms
 from oms.config import SettingsError
 from oms.errors import InvalidArgument
-from oms.history.log_files import LogFile
 from oms.lab import Market
-from oms.node.engine import make_engine
+from oms.venue.history.log_files import LogFile
+from oms.venue.node.engine import make_engine
 from tests.support import lab_program
 
 

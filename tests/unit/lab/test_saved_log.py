@@ -2,9 +2,9 @@
 
 import pytest
 
-from oms.history.log_files import LogFile
 from oms.lab import Market
-from oms.node.engine import make_engine
+from oms.venue.history.log_files import LogFile
+from oms.venue.node.engine import make_engine
 from tests.support import lab_program
 
 

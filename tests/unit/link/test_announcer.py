@@ -4,8 +4,8 @@ from types import SimpleNamespace
 
 import msgspec
 
-from oms.link.announcer import PERIOD_NS, Announcer
 from oms.messages import link
+from oms.venue.link.announcer import PERIOD_NS, Announcer
 
 ANNOUNCEMENT = link.AnnounceGateway(7, "g1", "1.2.3", 12)
 

@@ -4,8 +4,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from oms.link.asker import ATTEMPT_NS, Asker
 from oms.messages.link import ANSWER, GetTotals
+from oms.venue.link.asker import ATTEMPT_NS, Asker
 
 NODES = ["n1", "n2", "n3"]
 

@@ -5,13 +5,13 @@ import itertools
 import pytest
 
 from oms.bounds import SESSION_IN_FLIGHT_MAX
-from oms.link.asking import Answer, AskingSession, NoRoom
 from oms.messages.admin_commands import OpenSession, SetPhase
 from oms.messages.commands import CancelOrder, GatewayLost, Login, Named, NewOrder
 from oms.messages.enums import EventKind, Phase, Protocol, SessionOption
 from oms.messages.event_records import pick
 from oms.messages.reasons import NameReject, RejectReason
 from oms.runtime.process_log import Log
+from oms.venue.link.asking import Answer, AskingSession, NoRoom
 from tests.support.link_venue import GATEWAY_ID, LinkVenue
 
 _SESSION = pick("session_id")

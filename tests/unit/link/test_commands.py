@@ -10,7 +10,7 @@ from oms.messages.enums import EventFlag, EventKind, Phase
 from oms.messages.event_records import unpack_event, unpack_terms
 from oms.messages.link import ReplayEvents
 from oms.messages.packing import pack_batch
-from oms.plane.link import RunListener
+from oms.venue.plane.link import RunListener
 from oms.wire.event_runs import numbered
 from tests.support.link_venue import SESSION, LinkVenue, Recorder
 

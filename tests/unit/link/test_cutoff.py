@@ -4,9 +4,9 @@ import msgspec
 import pytest
 
 from oms.config.timeouts import gateway_lease_ns
-from oms.link.announcer import REQUEST_ID
-from oms.link.connection_watch import ConnectionWatch
 from oms.messages.link import ANSWER
+from oms.venue.link.announcer import REQUEST_ID
+from oms.venue.link.connection_watch import ConnectionWatch
 from oms.wire import frames
 from tests.support.link_venue import NODES
 

@@ -2,10 +2,10 @@
 
 import msgspec
 
-from oms.link.directory import NOBODY, Credentials, DirectoryIndex
 from oms.messages.enums import CredentialKind, Entitlement, Protocol, SessionOption
 from oms.messages.passwords import hash_password, is_right_password
 from oms.messages.views import CredentialView, Directory, FirmView, SessionView, UserView
+from oms.venue.link.directory import NOBODY, Credentials, DirectoryIndex
 
 SALT = b"s" * 16
 OLD = hash_password(b"Secret", SALT)

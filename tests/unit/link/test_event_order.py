@@ -1,7 +1,7 @@
 """Engine frames put in order: no repeat, no hole, bounded."""
 
 from oms.bounds import EVENT_BYTES, PENDING_FRAMES_MAX
-from oms.link.event_order import EventOrder
+from oms.venue.link.event_order import EventOrder
 
 
 def block(first: int, count: int = 1) -> bytes:

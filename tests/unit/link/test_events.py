@@ -8,8 +8,6 @@ import msgspec
 import pytest
 
 from oms.bounds import EVENT_BYTES
-from oms.link.directory import DirectoryIndex
-from oms.link.events import VenueEvents
 from oms.messages.admin_commands import AddInstrument, EndDay
 from oms.messages.commands import Login
 from oms.messages.directory_changes import RecentChanges
@@ -17,6 +15,8 @@ from oms.messages.directory_parts import SETTINGS
 from oms.messages.enums import EventKind, Phase
 from oms.messages.event_records import unpack_events
 from oms.runtime.process_log import Log
+from oms.venue.link.directory import DirectoryIndex
+from oms.venue.link.events import VenueEvents
 from tests.support.link_venue import CLUSTER_ID, NODES, LinkVenue, start_day
 from tests.support.seeds import seed_of_this_run
 

@@ -11,14 +11,14 @@ import pytest
 
 from oms.admin.requests import NoAnswer, NotTheLeader, RequestRefused
 from oms.admin.session import AdminSession
-from oms.gateways.api.questions import Questions
-from oms.link.asker import ATTEMPT_NS, Asker
-from oms.link.commands import VenueLink
-from oms.link.followers import Followers
-from oms.link.freshness import Freshness
-from oms.link.leader_view import LeaderView
+from oms.gateways.api.nodes.questions import Questions
 from oms.messages import link
 from oms.messages.event_records import EVENT, unpack_event, unpack_events
+from oms.venue.link.asker import ATTEMPT_NS, Asker
+from oms.venue.link.commands import VenueLink
+from oms.venue.link.followers import Followers
+from oms.venue.link.freshness import Freshness
+from oms.venue.link.leader_view import LeaderView
 from tests.support.link_venue import NODES
 
 PAGE_EVENTS = 30

@@ -3,7 +3,7 @@
 import pytest
 
 from oms.bounds import COMMAND_TTL_NS
-from oms.link.log_clock import LogClock
+from oms.venue.link.log_clock import LogClock
 from tests.support.link_venue import FakeClock, LinkVenue
 
 S_NS = 1_000_000_000

@@ -7,13 +7,13 @@ link with a tick every 50 ms and every status.
 import msgspec
 import pytest
 
-from oms.link import standby
-from oms.link.pace import TICK_NS
 from oms.messages import link
 from oms.messages.views import BookView
-from oms.node.egress import Egress
-from oms.plane.node import FeedBase
-from oms.transport import topics
+from oms.venue.link import standby
+from oms.venue.link.pace import TICK_NS
+from oms.venue.node.egress import Egress
+from oms.venue.plane.node import FeedBase
+from oms.wire.transport import topics
 from tests.support.link_venue import NODES, LinkVenue
 from tests.support.node_parts import FakeSocket, order
 from tests.unit.link.test_standby import TRADER, BusyVenue

@@ -4,7 +4,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from oms.bounds import EVENT_BYTES
-from oms.plane.link import EventOrderBase, EventsBase
+from oms.venue.plane.link import EventOrderBase, EventsBase
 from oms.wire import frames
 from oms.wire.frames import FrameKind
 

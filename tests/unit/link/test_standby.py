@@ -10,16 +10,16 @@ import msgspec
 import pytest
 
 from oms.bounds import EVENT_BYTES, HELD_BYTES_MAX
-from oms.link import standby
-from oms.link.pace import TICK_NS
 from oms.messages import link
 from oms.messages.commands import Login
-from oms.node.clock import Clock
-from oms.node.egress import Egress
-from oms.node.standby_gateways import StandbyGateways
-from oms.node.venue_clock import VenueClock
-from oms.plane.node import FeedBase
-from oms.transport import topics
+from oms.venue.link import standby
+from oms.venue.link.pace import TICK_NS
+from oms.venue.node.clocks.clock import Clock
+from oms.venue.node.clocks.venue_clock import VenueClock
+from oms.venue.node.egress import Egress
+from oms.venue.node.serving.standby_gateways import StandbyGateways
+from oms.venue.plane.node import FeedBase
+from oms.wire.transport import topics
 from tests.support.link_venue import NODES, LinkVenue, Recorder
 from tests.support.node_parts import FakeSocket, order, silent_log
 from tests.support.seeds import seed_of_this_run

@@ -7,9 +7,9 @@ import pytest
 from msgspec.structs import replace
 
 from oms.bounds import EVENT_BYTES
-from oms.link.events import EventsDeletedError
 from oms.messages.commands import Login
 from oms.messages.link import ReplayEvents
+from oms.venue.link.events import EventsDeletedError
 from tests.support.link_venue import NODES
 from tests.unit.link.test_events import Reader
 

@@ -2,7 +2,7 @@
 
 from functools import partial
 
-from oms.link.steps import BUSY_STEP_NS_MAX, BUSY_TURNS, STEP_NS, Steps
+from oms.venue.link.steps import BUSY_STEP_NS_MAX, BUSY_TURNS, STEP_NS, Steps
 
 PART_NS = STEP_NS // 5
 

@@ -6,9 +6,9 @@ from oms.bounds import (
     SESSION_IN_FLIGHT_MAX,
     SESSION_IN_FLIGHT_MIN,
 )
-from oms.link.window import LONE_RESEND_NS, Courier
 from oms.messages.commands import CancelOrder
-from oms.plane.link import Window
+from oms.venue.link.window import LONE_RESEND_NS, Courier
+from oms.venue.plane.link import Window
 from tests.support.link_venue import Recorder
 
 

@@ -4,8 +4,8 @@ import asyncio
 
 import zmq
 
-from oms.link.zmq_readable import Readable
-from oms.plane.link import BYTES_PER_TURN
+from oms.venue.link.zmq_readable import Readable
+from oms.venue.plane.link import BYTES_PER_TURN
 
 COUNT = 6
 

@@ -14,26 +14,26 @@ from unittest import mock
 import pytest
 
 from oms.admin.importing.sheet import read_sheet
-from oms.backup import kept
 from oms.check.history import HistoryError, read_history
 from oms.cli.admin import generated
 from oms.config import SettingsError, VenueConfig, toml_files
 from oms.config.loading import load
 from oms.datadir.folder import read_venue
-from oms.datafiles import limits, unpacking
-from oms.datafiles.text import cells_of
 from oms.lab.search.day import read_day
 from oms.lab.search.program import Program
-from oms.node import skip_orders
-from oms.replay import csv_source
+from oms.local.backup import kept
+from oms.local.resize.files import read_json
 from oms.replay.conversions import Options, convert
-from oms.replay.databento_metadata import read_metadata
-from oms.replication import snapshot_file
-from oms.resize.files import read_json
+from oms.replay.formats.databento_metadata import read_metadata
+from oms.replay.tables import csv_source
+from oms.runtime.datafiles import limits, unpacking
+from oms.runtime.datafiles.text import cells_of
 from oms.testvenue.price_paths.candles import read_candles
 from oms.testvenue.price_paths.interface import read_from_disk
-from oms.timetable.timetable_file import parse_timetable, read_timetable
-from oms.transport import feed_file, keys
+from oms.venue.node.recovery import skip_orders
+from oms.venue.replication import snapshot_file
+from oms.venue.timetable.timetable_file import parse_timetable, read_timetable
+from oms.wire.transport import feed_file, keys
 
 MIB = 1 << 20
 LINE = 4_194_304

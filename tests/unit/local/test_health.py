@@ -7,7 +7,7 @@ import msgspec
 import pytest
 
 from oms.datadir.last_words import Ending
-from oms.local.health import (
+from oms.local.health.verdict import (
     ENDED,
     Health,
     ServedCertificate,

@@ -5,10 +5,10 @@ from zoneinfo import ZoneInfo
 import pytest
 from msgspec.structs import replace
 
-from oms.local.health import Verdict, advice, advice_from_afar, index_to_compare, judge
-from oms.local.health_clocks import nodes_to_accept, own_clock_remarks
-from oms.local.health_disks import judge_disks
-from oms.local.health_redundancy import gateway_findings, link_findings, stall_findings
+from oms.local.health.clocks import nodes_to_accept, own_clock_remarks
+from oms.local.health.disks import judge_disks
+from oms.local.health.redundancy import gateway_findings, link_findings, stall_findings
+from oms.local.health.verdict import Verdict, advice, advice_from_afar, index_to_compare, judge
 from oms.messages.link import AnnounceGateway, Gateways, LostEntries, Status, SyncTime
 from oms.runtime.release import installed_version
 

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from oms.admin.requests import NoAnswer, RequestRefused
 from oms.cli.cluster import health, probes
-from oms.local.health import ENDED, Verdict, is_any_node_accepting, judge
+from oms.local.health.verdict import ENDED, Verdict, is_any_node_accepting, judge
 from oms.messages.link import AnnounceGateway, Gateways, GetStatus, LostEntries, Status
 
 FOLLOWER = Status(

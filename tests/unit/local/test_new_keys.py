@@ -14,9 +14,9 @@ from oms.local import new_keys
 from oms.local.new_keys import change, drop_former, is_staged
 from oms.local.new_venue import format_folder
 from oms.local.site import make_site, parse
-from oms.replication import journal_folder
 from oms.runtime.atomic_files import write_whole
-from oms.transport import keys
+from oms.venue.replication import journal_folder
+from oms.wire.transport import keys
 
 CONFIG = msgspec.structs.replace(demo_config(1), users=[])  # hashing passwords takes a while
 OWNERS = ("node-n1", "node-n2", "node-n3", "gateway", "feed", "admin")

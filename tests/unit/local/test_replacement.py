@@ -11,9 +11,9 @@ from oms.config import NodeSettings, SettingsError, load
 from oms.datadir.folder import REPLACING_FILE, DataFolder, load_gateway, load_node, open_folder
 from oms.local.new_venue import format_folder
 from oms.local.replacement import Replacement
-from oms.replication import journal_folder, vote_file
 from oms.runtime.atomic_files import sync_folder
-from oms.transport import keys
+from oms.venue.replication import journal_folder, vote_file
+from oms.wire.transport import keys
 from tests.support.journals import flip
 from tests.support.oms_command import oms_here
 

@@ -18,7 +18,7 @@ from oms.messages.order import apply_event, new_state
 from oms.messages.packing import pack_batch
 from oms.messages.reasons import CancelReason
 from oms.messages.terms import TERMS, Unit
-from oms.plane.node import pack_entry
+from oms.venue.plane.node import pack_entry
 from oms.wire import order_events
 from oms.wire.ouch_path import encode_run
 from oms.wire.outbound import encode_packet

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from oms.datadir.ports import free_ports
-from oms.metrics.companion import TARGETS_FILE, Companion, place_of
-from oms.metrics.counted_log import CountedLog
+from oms.venue.metrics.companion import TARGETS_FILE, Companion, place_of
+from oms.venue.metrics.counted_log import CountedLog
 from tests.support.http_client import fetch
 
 

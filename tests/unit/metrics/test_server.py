@@ -8,9 +8,9 @@ from collections.abc import Awaitable, Callable
 
 import pytest
 
-from oms.metrics import server
-from oms.metrics.server import HEAD_BYTES_MAX, MetricsServer
 from oms.runtime.process_log import Log
+from oms.venue.metrics import server
+from oms.venue.metrics.server import HEAD_BYTES_MAX, MetricsServer
 
 
 class Process:

@@ -1,7 +1,7 @@
 """The text that is written for Prometheus, also checked by Prometheus' own checker."""
 
-from oms.metrics.sheet import Sheet
-from oms.plane.histogram import Histogram
+from oms.venue.metrics.sheet import Sheet
+from oms.venue.plane.histogram import Histogram
 from tests.support.prometheus import complaints, values
 
 

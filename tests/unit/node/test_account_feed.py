@@ -12,10 +12,11 @@ from oms.messages import link, market_data
 from oms.messages.commands import Login
 from oms.messages.enums import Entitlement, EventKind, Phase, Side
 from oms.messages.reasons import RestatedReason
-from oms.node import account_feed, feed_frames, login_requests
-from oms.node.login_requests import FOLLOW_WAIT_NS
-from oms.node.queries import CannotAnswer
-from oms.transport.keys import Role
+from oms.venue.node.serving import account_feed, login_requests
+from oms.venue.node.serving.login_requests import FOLLOW_WAIT_NS
+from oms.venue.node.serving.queries import CannotAnswer
+from oms.venue.node.topics import feed_frames
+from oms.wire.transport.keys import Role
 from tests.support.account_copy import AccountCopy
 from tests.support.node_parts import ADMIN_SESSION, NOW_NS, login, order
 from tests.support.page_examples import ROOT

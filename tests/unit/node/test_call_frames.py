@@ -5,8 +5,8 @@ from oms.client.feed import decode
 from oms.messages.enums import Phase
 from oms.messages.event_records import unpack_event
 from oms.messages.market_data import BookTop, CallState, CallTrade, PhaseChange
-from oms.node.feed_frames import to_frame
 from oms.reference.engine import Engine
+from oms.venue.node.topics.feed_frames import to_frame
 from tests.scenarios.play import Player
 
 CALL = """

@@ -12,10 +12,10 @@ import pytest
 from msgspec.structs import replace
 
 from oms.bounds import STATUS_PERIOD_NS
-from oms.local.health_clocks import clock_findings
+from oms.local.health.clocks import clock_findings
 from oms.messages.link import Status
-from oms.node.clock_watch import ClockWatch
-from oms.node.venue_clock import VenueClock
+from oms.venue.node.clocks.clock_watch import ClockWatch
+from oms.venue.node.clocks.venue_clock import VenueClock
 from tests.support.node_parts import NOW_NS, silent_log
 from tests.support.seeds import seed_of_this_run
 

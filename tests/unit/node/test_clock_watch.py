@@ -3,8 +3,8 @@
 import pytest
 
 from oms.bounds import CLOCK_SKEW_MAX_NS, STATUS_PERIOD_NS
-from oms.node.clock_watch import DOUBT_NS, PATIENCE_NS, ClockWatch
-from oms.node.peer_clock import FRAME_AGE_MAX_NS, FRAMES_KEPT, FRAMES_MIN
+from oms.venue.node.clocks.clock_watch import DOUBT_NS, PATIENCE_NS, ClockWatch
+from oms.venue.node.clocks.peer_clock import FRAME_AGE_MAX_NS, FRAMES_KEPT, FRAMES_MIN
 
 MS = 1_000_000
 WALL = 1_790_000_000_000_000_000

@@ -11,7 +11,7 @@ from oms.bounds import EVENT_BYTES
 from oms.messages.enums import EventFlag, EventKind
 from oms.messages.event_records import PLACES, unpack_events
 from oms.messages.terms import TERMS
-from oms.node.feed_frames import to_frame
+from oms.venue.node.topics.feed_frames import to_frame
 from oms.wire.topic_frames import ordinary_frame
 from tests.properties.test_history import random_log
 from tests.support.seeds import seed_of_this_run

@@ -5,7 +5,7 @@ import pytest
 
 from oms.messages import link
 from oms.messages.enums import EventKind
-from oms.node import conditional_orders
+from oms.venue.node.serving import conditional_orders
 from tests.support.node_parts import NOW_NS, login, order
 from tests.unit.node.test_requests import answer, ask, outcome, refusal
 

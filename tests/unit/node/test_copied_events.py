@@ -7,8 +7,8 @@ import pytest
 from oms.bounds import EVENT_BYTES
 from oms.gateways.fix.copies import read_copies
 from oms.messages.event_records import unpack_event
-from oms.node import copied_events
 from oms.reference.engine import Engine
+from oms.venue.node.events import copied_events
 from tests.properties.copying import CopyGenerator
 from tests.properties.test_history import pack
 from tests.unit.gateways.test_fix_compiled_copies import naive_originals

@@ -2,8 +2,8 @@
 
 import pytest
 
-from oms.local.health import Verdict
-from oms.node.cpu_watch import SAMPLES, CpuWatch
+from oms.local.health.verdict import Verdict
+from oms.venue.node.monitors.cpu_watch import SAMPLES, CpuWatch
 from tests.unit.local.test_health_findings import cluster, hint, look
 
 MS = 1_000_000

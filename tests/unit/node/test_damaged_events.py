@@ -7,21 +7,21 @@ from types import SimpleNamespace
 import msgspec
 import pytest
 
-from oms.backup.filling import IncompleteDay, fill_events
-from oms.backup.remote_files import RemoteFiles
 from oms.bounds import EVENT_BYTES
-from oms.local.health_disks import damage_findings
+from oms.local.backup.filling import IncompleteDay, fill_events
+from oms.local.backup.remote_files import RemoteFiles
+from oms.local.health.disks import damage_findings
 from oms.messages import link
 from oms.messages.admin_commands import EndDay
 from oms.messages.commands import Login
-from oms.node.account_feed import AccountFeed
-from oms.node.damage_log import LOG_EVERY_NS, DamageLog
-from oms.node.event_index import EventIndex
-from oms.node.old_days import OldDays
-from oms.node.previous_day import RECHECK_NS
-from oms.node.rejections import CannotAnswer, EventsDamaged
 from oms.runtime.process_log import Log
-from oms.transport.keys import Role
+from oms.venue.node.events.damage_log import LOG_EVERY_NS, DamageLog
+from oms.venue.node.events.event_index import EventIndex
+from oms.venue.node.events.old_days import OldDays
+from oms.venue.node.events.previous_day import RECHECK_NS
+from oms.venue.node.rejections import CannotAnswer, EventsDamaged
+from oms.venue.node.serving.account_feed import AccountFeed
+from oms.wire.transport.keys import Role
 from tests.support.node_parts import ADMIN_SESSION, SESSION, login, order
 from tests.unit.node.test_login_requests import KEY, KeyedReader, set_key
 from tests.unit.node.test_requests import ask, refusal

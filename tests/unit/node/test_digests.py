@@ -1,7 +1,7 @@
 """The digest watch: a node that differs from a majority must fence itself."""
 
 from oms.messages.link import Status
-from oms.node.digests import KEPT, DigestWatch
+from oms.venue.node.digests import KEPT, DigestWatch
 
 
 def status(node_id: str, applied_index: int, digest: int) -> Status:

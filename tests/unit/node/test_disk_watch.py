@@ -3,8 +3,8 @@
 import pytest
 
 from oms.messages.link import Status
-from oms.node.disk_watch import DiskWatch
-from oms.plane.histogram import Histogram
+from oms.venue.node.monitors.disk_watch import DiskWatch
+from oms.venue.plane.histogram import Histogram
 
 MS = 1_000_000
 

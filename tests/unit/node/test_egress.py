@@ -10,11 +10,11 @@ from oms.messages.enums import EventKind, Phase, Side
 from oms.messages.executions import OrderEvent
 from oms.messages.link import Frames, ReplayTopic
 from oms.messages.market_data import BookTop, Trade
-from oms.node import feed
-from oms.transport import topics
-from oms.transport.keys import Role
+from oms.venue.node.topics import feed
 from oms.wire import frames
 from oms.wire.frames import FrameKind
+from oms.wire.transport import topics
+from oms.wire.transport.keys import Role
 from tests.support.node_parts import ADMIN_SESSION, GATEWAY, NOW_NS, event, login, order
 from tests.support.node_replica import OneReplica
 

@@ -7,10 +7,10 @@ import pytest
 
 from oms.bounds import EVENT_BYTES
 from oms.messages.enums import EventKind
-from oms.node.event_file import AllEvents, EventFile, read_archived
-from oms.node.event_index import EventIndex
-from oms.node.event_log import EventLog
-from oms.node.rejections import EventsDamaged
+from oms.venue.node.events.event_file import AllEvents, EventFile, read_archived
+from oms.venue.node.events.event_index import EventIndex
+from oms.venue.node.events.event_log import EventLog
+from oms.venue.node.rejections import EventsDamaged
 from tests.support.node_parts import event
 
 

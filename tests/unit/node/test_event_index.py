@@ -9,10 +9,10 @@ import pytest
 
 from oms.messages.enums import EventFlag, EventKind
 from oms.messages.event_records import unpack_events
-from oms.node import event_index
-from oms.node.event_file import EventFile
-from oms.node.event_index import EventIndex
-from oms.node.event_log import EventLog
+from oms.venue.node.events import event_index
+from oms.venue.node.events.event_file import EventFile
+from oms.venue.node.events.event_index import EventIndex
+from oms.venue.node.events.event_log import EventLog
 from tests.support.node_parts import NOW_NS, event
 from tests.support.seeds import seed_of_this_run
 

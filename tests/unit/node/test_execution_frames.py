@@ -8,10 +8,10 @@ from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_event
 from oms.messages.executions import OrderEvent
 from oms.messages.link import Frames, ReplayTopic
-from oms.node.feed_frames import to_frame
 from oms.reference.engine import Engine
-from oms.transport import topics
-from oms.transport.keys import Role
+from oms.venue.node.topics.feed_frames import to_frame
+from oms.wire.transport import topics
+from oms.wire.transport.keys import Role
 from tests.scenarios.play import Player
 from tests.support.node_parts import login, order
 from tests.support.node_replica import OneReplica

@@ -5,7 +5,14 @@ from msgspec.structs import replace
 
 from oms.bounds import STATUS_PERIOD_NS
 from oms.messages.link import Status
-from oms.node.feed_watch import IS_BEHIND, IS_FENCED, IS_FULL, IS_SLOW, IS_STARTING, FeedWatch
+from oms.venue.node.serving.feed_watch import (
+    IS_BEHIND,
+    IS_FENCED,
+    IS_FULL,
+    IS_SLOW,
+    IS_STARTING,
+    FeedWatch,
+)
 
 MS = 1_000_000
 FOLLOWER = Status("n2", "follower", 1, "n1", False, 0, 0, 0, "", 0, 0, "disk", 0, 0, 0, sync_ns=MS)

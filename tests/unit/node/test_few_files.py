@@ -12,8 +12,8 @@ from oms.bounds import EVENT_BYTES
 from oms.messages import link
 from oms.messages.enums import EventKind
 from oms.messages.link import ANSWER, REFUSAL
-from oms.node.snapshots import Snapshots
-from oms.replication import segment_maker
+from oms.venue.node.recovery.snapshots import Snapshots
+from oms.venue.replication import segment_maker
 from tests.support.journals import entry, fill, make, reopen
 from tests.support.node_parts import CLUSTER_ID, event, login, silent_log
 from tests.support.node_replica import OneReplica

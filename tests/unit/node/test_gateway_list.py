@@ -5,8 +5,8 @@ import pytest
 
 from oms.bounds import GATEWAYS_MAX
 from oms.messages import link
-from oms.node.gateway_list import GatewayList
-from oms.node.leases import Leases
+from oms.venue.node.leases import Leases
+from oms.venue.node.serving.gateway_list import GatewayList
 from tests.support.node_replica import OneReplica
 from tests.unit.node.test_requests import answer, ask, refusal
 

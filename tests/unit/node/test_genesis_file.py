@@ -8,7 +8,7 @@ import pytest
 from oms.bounds import BATCH_HEADER_BYTES
 from oms.config import SettingsError
 from oms.messages.records import RULES_KNOWN, RULES_OLDEST
-from oms.node.genesis import load_entries, split_entries
+from oms.venue.node.genesis import load_entries, split_entries
 from tests.support.node_parts import entry, genesis, login, order
 
 ENTRIES = [entry(login()), entry(), entry(order(1), order(2))]

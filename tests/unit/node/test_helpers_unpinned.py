@@ -7,11 +7,11 @@ import threading
 import pytest
 
 from oms._core import Engine
-from oms.node.old_days import OldDays
-from oms.node.snapshots import Snapshots
-from oms.node.state_copy import CopiedBeside
 from oms.runtime import affinity
-from oms.transport import names
+from oms.venue.node.events.old_days import OldDays
+from oms.venue.node.recovery.snapshots import Snapshots
+from oms.venue.node.recovery.state_copy import CopiedBeside
+from oms.wire.transport import names
 from tests.support.node_parts import CLUSTER_ID, login, silent_log
 from tests.support.node_replica import OneReplica
 

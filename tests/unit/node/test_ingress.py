@@ -10,10 +10,10 @@ from oms.bounds import GATEWAYS_MAX, PULL_FRAMES_PER_TURN, PUSH_COMMANDS_MAX
 from oms.messages.admin_commands import EndDay
 from oms.messages.commands import Command, GatewayLost, Genesis
 from oms.messages.link import Push
-from oms.node.ingress import Ingress
-from oms.node.leases import Leases
-from oms.node.sequencer import Sequencer
 from oms.runtime.process_log import Log
+from oms.venue.node.ingress import Ingress
+from oms.venue.node.leases import Leases
+from oms.venue.node.sequencer import Sequencer
 from tests.support.node_parts import GATEWAY, FakeSocket, login, order, started_engine
 
 encode = msgspec.msgpack.Encoder().encode

@@ -16,14 +16,14 @@ from oms.messages.admin_commands import DepositCash, SetCredential
 from oms.messages.commands import Act
 from oms.messages.enums import LaterKind
 from oms.messages.link import Push
-from oms.node.ingress import Ingress
-from oms.node.leases import Leases
-from oms.node.sequencer import Sequencer
-from oms.plane import zmq_socket
-from oms.replication import journal_folder
 from oms.runtime.process_log import Log
-from oms.transport import keys, sockets
-from oms.transport.administering_keys import AdministeringKeys, key_name
+from oms.venue.node.ingress import Ingress
+from oms.venue.node.leases import Leases
+from oms.venue.node.sequencer import Sequencer
+from oms.venue.plane import zmq_socket
+from oms.venue.replication import journal_folder
+from oms.wire.transport import keys, sockets
+from oms.wire.transport.administering_keys import AdministeringKeys, key_name
 from tests.support.node_parts import GATEWAY, order, started_engine
 
 ACT = Act(9, 1, 2, 1 << 62, (DepositCash(*UNSIGNED, 1, 5),), 3, 11, 12, 1 << 62)

@@ -1,7 +1,7 @@
 """Leases: a silent gateway is lost, a sleeping leader loses nobody."""
 
 from oms.bounds import GATEWAY_LEASE_NS, GATEWAYS_MAX
-from oms.node.leases import STALL_NS, Leases
+from oms.venue.node.leases import STALL_NS, Leases
 
 STEP_NS = STALL_NS // 2
 

@@ -6,11 +6,11 @@ from pathlib import Path
 import pytest
 
 from oms.bounds import EVENT_BYTES
-from oms.node import snapshot_shelf
-from oms.node.event_file import AllEvents
-from oms.node.log_replay import LogReplay, ReplayReport
 from oms.reference.engine import Engine
-from oms.replication import snapshot_file
+from oms.venue.node.events.event_file import AllEvents
+from oms.venue.node.recovery import snapshot_shelf
+from oms.venue.node.recovery.log_replay import LogReplay, ReplayReport
+from oms.venue.replication import snapshot_file
 from tests.support.node_on_disk import NodeOnDisk, flip
 
 

@@ -10,11 +10,11 @@ from oms.messages import link
 from oms.messages.admin_commands import Grant, SetCapacity, SetCredential
 from oms.messages.commands import Login
 from oms.messages.enums import CredentialKind, Entitlement
-from oms.node import login_requests, queries
-from oms.node.login_requests import FOLLOW_WAIT_NS, FRAMES_PER_TURN
-from oms.node.waiting_topics import NEWS_PERIOD_NS, PROMPT_BURST
-from oms.transport.topics import FOLLOWED_TOPICS_MAX
+from oms.venue.node.serving import login_requests, queries
+from oms.venue.node.serving.login_requests import FOLLOW_WAIT_NS, FRAMES_PER_TURN
+from oms.venue.node.serving.waiting_topics import NEWS_PERIOD_NS, PROMPT_BURST
 from oms.wire import frames
+from oms.wire.transport.topics import FOLLOWED_TOPICS_MAX
 from tests.support.node_parts import ADMIN_SESSION, NOW_NS, login, order
 from tests.support.node_replica import OneReplica
 

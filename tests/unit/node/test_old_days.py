@@ -7,12 +7,12 @@ from pathlib import Path
 import pytest
 
 from oms.bounds import EVENT_BYTES
-from oms.node.event_file import AllEvents, EventFile, archived, read_archived
-from oms.node.old_days import DAYS_REREAD, OldDays, archived_days
-from oms.node.rejections import EventsDamaged
-from oms.replication import snapshot_file
-from oms.replication.snapshot_file import Snapshot, SnapshotDamaged
 from oms.runtime.process_log import Log
+from oms.venue.node.events.event_file import AllEvents, EventFile, archived, read_archived
+from oms.venue.node.events.old_days import DAYS_REREAD, OldDays, archived_days
+from oms.venue.node.rejections import EventsDamaged
+from oms.venue.replication import snapshot_file
+from oms.venue.replication.snapshot_file import Snapshot, SnapshotDamaged
 from tests.support.journals import flip
 
 RECORDS = 3_000  # of a day
@@ -88,7 +88,9 @@ def test_each_compressed_day_is_verified_in_its_turn(tmp_path: Path) -> None:
 def test_a_damaged_compressed_day_is_reported_by_every_process_until_it_is_gone(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, offset: int, *, is_replaced: bool
 ) -> None:
-    monkeypatch.setattr("oms.node.old_days.DAYS_REREAD", 0)  # The day need not wait for its turn.
+    monkeypatch.setattr(
+        "oms.venue.node.events.old_days.DAYS_REREAD", 0
+    )  # The day need not wait for its turn.
     a_node(tmp_path, 2)
     list(started(tmp_path).steps())
     (path,) = tmp_path.glob("archive/*/events.log.packed")

@@ -11,9 +11,9 @@ from oms.bounds import EVENT_BYTES, REQUEST_WAIT_NS
 from oms.messages import link
 from oms.messages.enums import EventKind
 from oms.messages.link import ANSWER, REFUSAL
-from oms.node.event_log import EventLog
-from oms.node.outputs_fetch import RETRY_NS, OutputsFetch
-from oms.node.peer import Peer
+from oms.venue.node.events.event_log import EventLog
+from oms.venue.node.events.outputs_fetch import RETRY_NS, OutputsFetch
+from oms.venue.node.peer import Peer
 from tests.support.node_parts import FakeSocket, event, silent_log
 
 BASE, END = 100, 110
@@ -134,7 +134,7 @@ def test_the_next_peer_continues_where_a_silent_one_stopped(fetching):
 
 
 def test_a_response_that_is_arriving_is_awaited(fetching, monkeypatch):
-    monkeypatch.setattr("oms.transport.dialing.is_receiving", lambda *_: True)
+    monkeypatch.setattr("oms.wire.transport.dialing.is_receiving", lambda *_: True)
     fetching.run()
     assert [fetching.run(2 * REQUEST_WAIT_NS) for _ in range(3)] == [[]] * 3
 

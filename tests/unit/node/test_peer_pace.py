@@ -3,12 +3,12 @@
 import msgspec
 import pytest
 
-from oms.node.clock_watch import ClockWatch
-from oms.node.egress import Egress
-from oms.node.peer import Peer
-from oms.node.peer_pace import PeerPace
-from oms.plane.node import FeedBase
-from oms.transport import topics
+from oms.venue.node.clocks.clock_watch import ClockWatch
+from oms.venue.node.egress import Egress
+from oms.venue.node.peer import Peer
+from oms.venue.node.peer_pace import PeerPace
+from oms.venue.plane.node import FeedBase
+from oms.wire.transport import topics
 from tests.support.link_venue import LinkVenue
 from tests.support.node_parts import FakeSocket
 

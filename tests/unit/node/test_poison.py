@@ -11,11 +11,11 @@ import pytest
 from oms.config import SettingsError
 from oms.messages.admin_commands import SetCapacity
 from oms.messages.packing import pack_batch
-from oms.node import poison, skip_orders, trial_replay
-from oms.node.apply_note import ApplyNote, read_progress
-from oms.node.skip_orders import SkipOrder, WrongSkipOrder
 from oms.reference.engine import Engine
 from oms.service.exit_codes import exit_code
+from oms.venue.node.recovery import poison, skip_orders, trial_replay
+from oms.venue.node.recovery.apply_note import ApplyNote, read_progress
+from oms.venue.node.recovery.skip_orders import SkipOrder, WrongSkipOrder
 from tests.support import node_replica
 from tests.support.node_on_disk import NodeOnDisk, cluster_genesis
 from tests.support.node_parts import CLUSTER_ID, NOW_NS, login, order, silent_log

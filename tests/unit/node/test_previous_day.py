@@ -9,10 +9,10 @@ from oms.messages import link
 from oms.messages.enums import EventKind
 from oms.messages.event_dtype import EVENT_DTYPE
 from oms.messages.event_records import unpack_events
-from oms.node import archive_fetch, previous_day
-from oms.node.event_index import EventIndex
-from oms.node.event_log import EventLog
-from oms.node.queries import CannotAnswer
+from oms.venue.node.events import archive_fetch, previous_day
+from oms.venue.node.events.event_index import EventIndex
+from oms.venue.node.events.event_log import EventLog
+from oms.venue.node.serving.queries import CannotAnswer
 from tests.unit.node.test_trading_days import Venue
 
 TOPIC = "exec.1|"

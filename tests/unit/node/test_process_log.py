@@ -50,7 +50,7 @@ def test_a_line_that_cannot_be_written_stops_nobody(
 
 
 def test_a_pipe_that_nobody_reads_stops_nobody() -> None:
-    """`oms.node.main 2>&1 | less`, or a journal that hangs: the node must go on."""
+    """`oms.venue.node.main 2>&1 | less`, or a journal that hangs: the node must go on."""
     reader, writer = os.pipe()
     os.set_blocking(reader, False)
     with os.fdopen(writer, "w") as stream, os.fdopen(reader, "rb", 0) as source:

@@ -10,7 +10,7 @@ from oms.messages.commands import Login
 from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.link import ANSWER, NOT_LEADER, REFUSAL
 from oms.messages.records import BATCH_HEADER
-from oms.node import requests
+from oms.venue.node.serving import requests
 from tests.support.node_parts import ADMIN_SESSION, CASH, NOW_NS, SESSION, login
 from tests.support.node_replica import OneReplica
 

@@ -2,8 +2,8 @@
 
 from random import Random
 
-from oms.node import queries, recent_frames
-from oms.node.recent_frames import RecentFrames
+from oms.venue.node.serving import queries, recent_frames
+from oms.venue.node.serving.recent_frames import RecentFrames
 from tests.support.seeds import seed_of_this_run
 from tests.unit.node.test_trading_days import Venue
 

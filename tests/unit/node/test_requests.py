@@ -11,8 +11,8 @@ from oms.messages.commands import Login
 from oms.messages.enums import EventFlag, EventKind, Side
 from oms.messages.event_records import Event, unpack_event, unpack_terms
 from oms.messages.records import RULES_KNOWN
-from oms.node import queries, requests
-from oms.transport.keys import Role
+from oms.venue.node.serving import queries, requests
+from oms.wire.transport.keys import Role
 from tests.support.node_parts import ADMIN_SESSION, CASH, NOW_NS, SESSION, login, order
 from tests.support.node_replica import OneReplica
 

@@ -21,8 +21,8 @@ from oms.messages.event_records import unpack_events
 from oms.messages.packing import pack_batch
 from oms.messages.reasons import RejectReason
 from oms.messages.records import BATCH_HEADER
-from oms.node.sequencer import Sequencer
 from oms.reference.engine import Engine
+from oms.venue.node.sequencer import Sequencer
 from tests.support.node_parts import (
     ADMIN_SESSION,
     NOW_NS,

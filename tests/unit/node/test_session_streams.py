@@ -8,12 +8,12 @@ from oms.bounds import EVENT_BYTES
 from oms.messages.delivery import NEWS
 from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_stream
-from oms.node import previous_day
-from oms.node.event_file import EventFile
-from oms.node.event_index import EventIndex
-from oms.node.event_log import EventLog
-from oms.node.previous_day import StillIndexingError
-from oms.node.rejections import EventsDamaged
+from oms.venue.node.events import previous_day
+from oms.venue.node.events.event_file import EventFile
+from oms.venue.node.events.event_index import EventIndex
+from oms.venue.node.events.event_log import EventLog
+from oms.venue.node.events.previous_day import StillIndexingError
+from oms.venue.node.rejections import EventsDamaged
 from tests.support.node_parts import event
 
 K = EventKind

@@ -4,7 +4,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from oms.node.slow_syncs import SlowSyncs
+from oms.venue.node.monitors.slow_syncs import SlowSyncs
 
 
 def logged(election_timeout_ms, syncs_ms):

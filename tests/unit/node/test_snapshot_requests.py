@@ -6,10 +6,10 @@ import msgspec
 
 from oms.messages import link
 from oms.messages.link import ANSWER, REFUSAL
-from oms.node.queries import CannotAnswer
-from oms.node.snapshots import Snapshots
-from oms.replication import snapshot_file
-from oms.transport.keys import Role
+from oms.venue.node.recovery.snapshots import Snapshots
+from oms.venue.node.serving.queries import CannotAnswer
+from oms.venue.replication import snapshot_file
+from oms.wire.transport.keys import Role
 from tests.support.node_parts import CLUSTER_ID, login, silent_log
 from tests.support.node_replica import OneReplica
 

@@ -8,11 +8,11 @@ from pathlib import Path
 import pytest
 
 from oms.config import SettingsError
-from oms.node import snapshot_shelf
-from oms.node.event_log import EventLog
-from oms.node.restoring import restore_newest
 from oms.reference.engine import Engine
-from oms.replication import snapshot_file
+from oms.venue.node.events.event_log import EventLog
+from oms.venue.node.recovery import snapshot_shelf
+from oms.venue.node.recovery.restoring import restore_newest
+from oms.venue.replication import snapshot_file
 from tests.support.node_on_disk import NodeOnDisk, flip
 from tests.support.node_parts import CLUSTER_ID, silent_log
 

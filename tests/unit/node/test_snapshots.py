@@ -11,14 +11,14 @@ from types import SimpleNamespace
 import pytest
 
 from oms.bounds import EVENT_BYTES, SNAPSHOT_EVERY_ENTRIES, SNAPSHOTS_KEPT
-from oms.node.event_file import EVENTS, SyncFailed
-from oms.node.event_log import EventLog
-from oms.node.restoring import restore_newest
-from oms.node.snapshots import Snapshots
-from oms.node.wakeup import Wakeup
 from oms.reference.engine import Engine
-from oms.replication import snapshot_file
 from oms.runtime import paced_writer
+from oms.venue.node.events.event_file import EVENTS, SyncFailed
+from oms.venue.node.events.event_log import EventLog
+from oms.venue.node.recovery.restoring import restore_newest
+from oms.venue.node.recovery.snapshots import Snapshots
+from oms.venue.node.wakeup import Wakeup
+from oms.venue.replication import snapshot_file
 from tests.support.node_on_disk import flip
 from tests.support.node_parts import CLUSTER_ID, login, order, silent_log
 from tests.support.node_replica import OneReplica
@@ -277,8 +277,8 @@ def test_a_large_state_waits_for_as_much_log_and_then_for_its_turn(
 
 
 def test_a_written_snapshot_restarts_the_count_of_a_large_state(one, folder, monkeypatch):
-    monkeypatch.setattr("oms.node.snapshots.SNAPSHOT_LARGE_BYTES", 0)
-    monkeypatch.setattr("oms.node.snapshots.SNAPSHOT_EVERY_ENTRIES", 1)
+    monkeypatch.setattr("oms.venue.node.recovery.snapshots.SNAPSHOT_LARGE_BYTES", 0)
+    monkeypatch.setattr("oms.venue.node.recovery.snapshots.SNAPSHOT_EVERY_ENTRIES", 1)
     made = snapshots_of(one, folder)
     for _ in range(2):
         made.stop()

@@ -6,12 +6,12 @@ from pathlib import Path
 import pytest
 
 from oms._core import Engine
-from oms.node import state_copy
-from oms.node.snapshots import Snapshots
-from oms.node.state_copy import CopiedAtOnce, CopiedBeside, copy_state
 from oms.reference.engine import Engine as Oracle
-from oms.replication import snapshot_file
 from oms.runtime import system
+from oms.venue.node.recovery import state_copy
+from oms.venue.node.recovery.snapshots import Snapshots
+from oms.venue.node.recovery.state_copy import CopiedAtOnce, CopiedBeside, copy_state
+from oms.venue.replication import snapshot_file
 from tests.support.node_parts import CLUSTER_ID, login, order, silent_log
 from tests.support.node_replica import OneReplica
 

@@ -5,8 +5,8 @@ from random import Random
 import pytest
 
 from oms.bounds import CLOCK_STEP_LIMIT_S
-from oms.chaos.other_faults import AHEAD_MAX_MS
-from oms.node.step_guard import StepGuard
+from oms.check.chaos.other_faults import AHEAD_MAX_MS
+from oms.venue.node.clocks.step_guard import StepGuard
 from tests.support.seeds import seed_of_this_run
 
 LIMIT = 60

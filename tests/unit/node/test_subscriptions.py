@@ -11,11 +11,11 @@ from pathlib import Path
 import pytest
 import zmq
 
-from oms.node import subscriptions
-from oms.node.feed import Feed
-from oms.transport import keys, sockets, topics
-from oms.transport.keys import ZapHandler
-from oms.transport.sockets import Context, Socket
+from oms.venue.node.topics import subscriptions
+from oms.venue.node.topics.feed import Feed
+from oms.wire.transport import keys, sockets, topics
+from oms.wire.transport.keys import ZapHandler
+from oms.wire.transport.sockets import Context, Socket
 from tests.support.key_files import make_keys
 from tests.support.node_parts import silent_log
 from tests.support.node_replica import OneReplica

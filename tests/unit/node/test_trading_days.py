@@ -11,18 +11,18 @@ from oms.config import SettingsError
 from oms.messages import link
 from oms.messages.admin_commands import EndDay, StartDay
 from oms.messages.enums import EventKind
-from oms.node.event_index import EventIndex
-from oms.node.event_log import EventLog
-from oms.node.old_days import OldDays
-from oms.node.queries import FETCHING, CannotAnswer
-from oms.node.restoring import Restored, restore_newest
-from oms.node.snapshots import Snapshots
-from oms.node.trading_days import TradingDays
 from oms.reference.engine import Engine
-from oms.replication import snapshot_file
-from oms.replication.packed_file import read_file
-from oms.transport.keys import Role
+from oms.venue.node.events.event_index import EventIndex
+from oms.venue.node.events.event_log import EventLog
+from oms.venue.node.events.old_days import OldDays
+from oms.venue.node.recovery.restoring import Restored, restore_newest
+from oms.venue.node.recovery.snapshots import Snapshots
+from oms.venue.node.serving.queries import FETCHING, CannotAnswer
+from oms.venue.node.trading_days import TradingDays
+from oms.venue.replication import snapshot_file
+from oms.venue.replication.packed_file import read_file
 from oms.wire import frames
+from oms.wire.transport.keys import Role
 from tests.support.node_parts import ADMIN_SESSION, CLUSTER_ID, NOW_NS, SESSION, login, order
 from tests.support.node_parts import silent_log as silent
 from tests.support.node_replica import OneReplica
@@ -228,7 +228,7 @@ def test_snapshots_are_compressed_only_from_their_rule_version_on(
     venue: Venue, monkeypatch: pytest.MonkeyPatch, later_versions: int
 ) -> None:
     first_version = venue.one.engine.directory().rule_version + later_versions
-    monkeypatch.setattr("oms.node.trading_days.RULES_COMPRESSED_SNAPSHOTS", first_version)
+    monkeypatch.setattr("oms.venue.node.trading_days.RULES_COMPRESSED_SNAPSHOTS", first_version)
     monkeypatch.setattr(OldDays, "tidy", lambda old_days: list(old_days.steps()))
     for date in (20261124, 20261125):
         venue.roll(date)

@@ -6,8 +6,8 @@ import pytest
 from oms.bounds import REQUEST_WAIT_NS
 from oms.messages import link
 from oms.messages.link import ANSWER, NOT_LEADER, REFUSAL
-from oms.node.transfers import Transfers
-from oms.replication.port import LogStatus
+from oms.venue.node.serving.transfers import Transfers
+from oms.venue.replication.port import LogStatus
 from tests.support.node_parts import NOW_NS
 from tests.support.node_replica import OneReplica
 

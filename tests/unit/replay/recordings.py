@@ -5,13 +5,13 @@ import itertools
 import struct
 from pathlib import Path
 
-from oms.replay.csv_source import CsvSource
-from oms.replay.flow import build
-from oms.replay.header import Header
+from oms.replay.formats.lobster_table import read_messages
 from oms.replay.lobster import COLUMNS, Messages
-from oms.replay.lobster_table import read_messages
 from oms.replay.recording import Recording
-from oms.replay.tally import Tally, count_exact, count_trades
+from oms.replay.sending.flow import build
+from oms.replay.sending.tally import Tally, count_exact, count_trades
+from oms.replay.tables.csv_source import CsvSource
+from oms.replay.tables.header import Header
 from tests.support.plain_book import PlainBook
 
 LINES = """34200.100000000,1,101,100,500000,1

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from oms.config import SettingsError
-from oms.replay import databento
+from oms.replay.formats import databento
 from oms.replay.recording import read
 from tests.unit.replay.recordings import RESULT, ROWS, result, written
 

@@ -5,9 +5,9 @@ import itertools
 import numpy as np
 import pytest
 
-from oms.replay import flow as flow_module
-from oms.replay.flow import Flow, build
-from oms.replay.tally import Executions, Tally, count_exact, count_trades
+from oms.replay.sending import flow as flow_module
+from oms.replay.sending.flow import Flow, build
+from oms.replay.sending.tally import Executions, Tally, count_exact, count_trades
 from oms.wire import ouch
 from oms.wire import ouch_messages as m
 from tests.support.plain_book import PlainBook

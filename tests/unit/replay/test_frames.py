@@ -9,9 +9,9 @@ import polars as pl
 import pytest
 
 from oms.config import SettingsError
-from oms.replay import databento, databento_levels
-from oms.replay.frames import is_frame
+from oms.replay.formats import databento, databento_levels
 from oms.replay.recording import read
+from oms.replay.tables.frames import is_frame
 from tests.unit.replay.dbn_files import csv_file, dbn_file
 from tests.unit.replay.level_data import (
     SNAPSHOT,

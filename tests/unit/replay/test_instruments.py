@@ -7,9 +7,9 @@ import pandas as pd
 import pytest
 
 from oms.config import SettingsError
-from oms.replay import csv_source
-from oms.replay.instruments import IDENTIFIERS
 from oms.replay.recording import read
+from oms.replay.tables import csv_source
+from oms.replay.tables.instruments import IDENTIFIERS
 from tests.unit.replay.recordings import written
 from tests.unit.replay.test_databento import day, dbn
 from tests.unit.replay.test_table_sources import FORMATS, mbo_frame, outcome, read_files

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from oms.config import SettingsError
-from oms.replay import itch
+from oms.replay.formats import itch
 from oms.replay.recording import read
 from tests.unit.replay.recordings import RESULT, itch_day, result, written
 

@@ -9,9 +9,11 @@ import pytest
 
 from oms.bounds import ORDER_QTY_MAX
 from oms.config import SettingsError
-from oms.replay import csv_source, databento_levels, level_orders
+from oms.replay import level_orders
+from oms.replay.formats import databento_levels
 from oms.replay.lobster import NS, Kind
 from oms.replay.recording import read
+from oms.replay.tables import csv_source
 from oms.replay.units import Units
 from tests.unit.replay.level_data import (
     SNAPSHOT,

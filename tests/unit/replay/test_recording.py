@@ -13,10 +13,11 @@ import numpy as np
 import pytest
 
 from oms.config import SettingsError
-from oms.datafiles.text import encoding_of
-from oms.datafiles.unpacking import HEAD_BYTES
-from oms.replay import blocks, csv_source
+from oms.replay import blocks
 from oms.replay.recording import read
+from oms.replay.tables import csv_source
+from oms.runtime.datafiles.text import encoding_of
+from oms.runtime.datafiles.unpacking import HEAD_BYTES
 from tests.support.lists import ROOT
 from tests.unit.replay.recordings import LINES, RESULT, ROWS, result, written
 

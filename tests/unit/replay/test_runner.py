@@ -5,10 +5,10 @@ import threading
 import pytest
 
 from oms.client.errors import ConnectionLost
-from oms.replay import report, runner, stream
-from oms.replay.flow import Flow, build
-from oms.replay.report import NodeState
-from oms.replay.runner import Login
+from oms.replay.sending import report, runner, stream
+from oms.replay.sending.flow import Flow, build
+from oms.replay.sending.report import NodeState
+from oms.replay.sending.runner import Login
 from tests.support.fake_server import FakeServer
 from tests.unit.replay.recordings import parsed
 

@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 from oms.config import SettingsError
-from oms.replay.columns import packed
 from oms.replay.moments import Form, read_moments
 from oms.replay.recording import Recording, read
+from oms.replay.tables.columns import packed
 from tests.support.seeds import seed_of_this_run
 from tests.unit.replay.recordings import LINES, RESULT, itch_day, result, written
 from tests.unit.replay.test_databento import HEADER, as_csv, day, dbn

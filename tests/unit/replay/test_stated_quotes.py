@@ -6,7 +6,7 @@ import random
 import numpy as np
 import pytest
 
-from oms.replay import stated_quotes
+from oms.replay.formats import stated_quotes
 from oms.replay.level_changes import Change
 from oms.replay.level_orders import IntegerChanges
 from oms.replay.lobster import NS, UNKNOWN_QUOTE

@@ -3,8 +3,8 @@
 import hashlib
 
 from oms.replay import synthetic
-from oms.replay.flow import build
-from oms.replay.tally import Tally, count_exact, count_trades
+from oms.replay.sending.flow import build
+from oms.replay.sending.tally import Tally, count_exact, count_trades
 from tests.support.plain_book import PlainBook
 
 DIGEST_OF_SEED_7 = "b0c6fcba3b02b284"

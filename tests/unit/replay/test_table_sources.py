@@ -12,8 +12,8 @@ import polars as pl
 import pytest
 
 from oms.config import SettingsError
-from oms.replay import arrow_source, csv_source
 from oms.replay.recording import read
+from oms.replay.tables import arrow_source, csv_source
 from tests.support.seeds import seed_of_this_run
 from tests.unit.replay.recordings import LINES, written
 from tests.unit.replay.test_databento import HEADER, NO_TIME, as_csv, day, dbn, with_snapshot

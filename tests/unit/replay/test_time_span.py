@@ -9,9 +9,10 @@ import pytest
 from oms.config import SettingsError
 from oms.lab import Market
 from oms.lab.backtest.compared_seconds import compared_seconds
-from oms.replay import databento_levels, frames
+from oms.replay.formats import databento_levels
 from oms.replay.lobster import MESSAGE, QUOTE
 from oms.replay.recording import Recording, read
+from oms.replay.tables import frames
 from tests.support.seeds import seed_of_this_run
 from tests.unit.replay.level_data import START_US, mbp_dbn
 from tests.unit.replay.recordings import written

@@ -8,7 +8,7 @@ import pytest
 from oms.cli import replay as verb
 from oms.cli.replay import Pace, Source, Target
 from oms.config import SettingsError
-from oms.replay.runner import Login
+from oms.replay.sending.runner import Login
 from tests.support.fake_server import FakeServer
 from tests.support.fake_venue import UNLUCKY_QTY
 from tests.unit.replay.recordings import LINES, itch_day, written

@@ -4,12 +4,12 @@ import itertools
 
 import pytest
 
-from oms.replication import lineage
-from oms.replication.admission import Admission, Decision
-from oms.replication.errors import JournalDamagedError
-from oms.replication.raft_messages import PeerState
-from oms.replication.raft_session import members_hash
-from oms.replication.vote_file import COPY_OFFSETS
+from oms.venue.replication import lineage
+from oms.venue.replication.admission import Admission, Decision
+from oms.venue.replication.errors import JournalDamagedError
+from oms.venue.replication.raft_messages import PeerState
+from oms.venue.replication.raft_session import members_hash
+from oms.venue.replication.vote_file import COPY_OFFSETS
 from tests.simulation.turned_logs import TurnedLogs
 from tests.simulation.world import SECOND
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from oms.plane.log_constants import PERIOD_S
+from oms.venue.plane.log_constants import PERIOD_S
 from tests.simulation.turned_logs import TurnedLogs
 from tests.simulation.world import MS, SECOND
 from tests.support.raft_cluster import Fatal

@@ -6,8 +6,8 @@ from unittest import mock
 from hypothesis import given
 from hypothesis import strategies as st
 
-from oms.plane import log
-from oms.plane.log import LinkBase, SessionBase, StampsBase, TransportBase
+from oms.venue.plane import log
+from oms.venue.plane.log import LinkBase, SessionBase, StampsBase, TransportBase
 
 KEY = bytes(range(32))
 

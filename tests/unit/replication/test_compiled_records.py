@@ -7,8 +7,8 @@ from random import Random
 from hypothesis import given
 from hypothesis import strategies as st
 
-from oms.plane.log import pack_record
-from oms.plane.log_constants import CHAIN, RECORD_HEAD, RECORD_MARKER
+from oms.venue.plane.log import pack_record
+from oms.venue.plane.log_constants import CHAIN, RECORD_HEAD, RECORD_MARKER
 
 U64 = st.integers(0, (1 << 64) - 1)
 

@@ -1,6 +1,6 @@
 """Pre-votes: a working leader is not disturbed, a lost one is replaced without waiting."""
 
-from oms.replication.elections import EARLY_FOR_S, STAGGER_S, YIELD_S, Election, LogEnd
+from oms.venue.replication.elections import EARLY_FOR_S, STAGGER_S, YIELD_S, Election, LogEnd
 
 END = LogEnd(term=3, log_index=10)
 NEVER_S = 1e9

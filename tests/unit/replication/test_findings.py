@@ -1,4 +1,4 @@
-"""What was observed in the stock library (oms/replication/README.md), tried on ours alone, a
+"""What was observed in the stock library (oms/venue/replication/README.md), tried on ours alone, a
 message deep.
 
 The messages are given to one node's core by hand, so each case is the exact one that went wrong.
@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 
-from oms.replication import raft_core, raft_messages, replicator
-from oms.replication.raft_log import RaftLog
-from oms.replication.raft_messages import AppendEntries, AppendReply, Message, decode, encode
-from oms.replication.raft_transport import RankedNode
-from oms.replication.replicator import WINDOW_BYTES
+from oms.venue.replication import raft_core, raft_messages, replicator
+from oms.venue.replication.raft_log import RaftLog
+from oms.venue.replication.raft_messages import AppendEntries, AppendReply, Message, decode, encode
+from oms.venue.replication.raft_transport import RankedNode
+from oms.venue.replication.replicator import WINDOW_BYTES
 from tests.simulation.turned_logs import TurnedLogs
 from tests.support.raft_cluster import Fatal, linked_logs
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from oms.replication.raft_messages import AppendEntries, Replacements
+from oms.venue.replication.raft_messages import AppendEntries, Replacements
 from tests.simulation.turned_logs import TurnedLogs
 from tests.unit.replication.test_members import by, followed, join, kill, replaced
 

@@ -8,11 +8,11 @@ from pathlib import Path
 import pytest
 
 from oms.config import SettingsError
-from oms.replication.errors import JournalDamagedError, ReplicationError
-from oms.replication.journal import DiskJournal
-from oms.replication.journal_format import SEGMENT_HEADER_BYTES
-from oms.replication.journal_recovery import recover
-from oms.replication.segment_maker import segment_path
+from oms.venue.replication.errors import JournalDamagedError, ReplicationError
+from oms.venue.replication.journal import DiskJournal
+from oms.venue.replication.journal_format import SEGMENT_HEADER_BYTES
+from oms.venue.replication.journal_recovery import recover
+from oms.venue.replication.segment_maker import segment_path
 from tests.support.journals import CLUSTER, entry, fill, flip, make, reopen
 from tests.support.raft_cluster import Fatal, raise_fatal
 

@@ -10,12 +10,12 @@ from pathlib import Path
 import pytest
 
 from oms import bounds
-from oms.replication import journal_archive
-from oms.replication import journal_format as fmt
-from oms.replication.errors import JournalDamagedError
-from oms.replication.journal import DiskJournal
-from oms.replication.journal_reader import JournalReader
-from oms.replication.segment_maker import segment_numbers, segment_path
+from oms.venue.replication import journal_archive
+from oms.venue.replication import journal_format as fmt
+from oms.venue.replication.errors import JournalDamagedError
+from oms.venue.replication.journal import DiskJournal
+from oms.venue.replication.journal_reader import JournalReader
+from oms.venue.replication.segment_maker import segment_numbers, segment_path
 from tests.support.journals import CLUSTER, copy, entry, fill, flip, make, reopen
 from tests.support.raft_cluster import Fatal
 

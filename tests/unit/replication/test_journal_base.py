@@ -5,12 +5,12 @@ from pathlib import Path
 
 import pytest
 
-from oms.replication.elections import LogEnd
-from oms.replication.errors import JournalDamagedError, ReplicationError
-from oms.replication.journal import DiskJournal
-from oms.replication.journal_reader import JournalReader
-from oms.replication.journal_recovery import base_of, recover
-from oms.replication.segment_maker import segment_path
+from oms.venue.replication.elections import LogEnd
+from oms.venue.replication.errors import JournalDamagedError, ReplicationError
+from oms.venue.replication.journal import DiskJournal
+from oms.venue.replication.journal_reader import JournalReader
+from oms.venue.replication.journal_recovery import base_of, recover
+from oms.venue.replication.segment_maker import segment_path
 from tests.simulation.disk import Order
 from tests.simulation.seams import Seams
 from tests.simulation.world import MS, NEVER, Process, World

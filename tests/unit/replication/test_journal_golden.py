@@ -11,11 +11,11 @@ from typing import Final, TypedDict
 
 import pytest
 
-from oms.replication import snapshot_file
-from oms.replication.journal import DiskJournal, Entry
-from oms.replication.journal_reader import JournalReader
-from oms.replication.snapshot_file import Snapshot
-from oms.replication.vote_file import COPY_BYTES, VoteFile, is_joining
+from oms.venue.replication import snapshot_file
+from oms.venue.replication.journal import DiskJournal, Entry
+from oms.venue.replication.journal_reader import JournalReader
+from oms.venue.replication.snapshot_file import Snapshot
+from oms.venue.replication.vote_file import COPY_BYTES, VoteFile, is_joining
 from tests.support.journals import CLUSTER, reopen
 from tests.support.raft_cluster import raise_fatal
 

@@ -5,13 +5,13 @@ from pathlib import Path
 
 import pytest
 
-from oms.plane.log_constants import RECORD_HEADER_BYTES
-from oms.replication import journal_format, journal_index
-from oms.replication.errors import JournalDamagedError
-from oms.replication.journal_format import SEGMENT_HEADER_BYTES
-from oms.replication.journal_index import index_path
-from oms.replication.journal_recovery import Recovered, recover
-from oms.replication.segment_maker import segment_path
+from oms.venue.plane.log_constants import RECORD_HEADER_BYTES
+from oms.venue.replication import journal_format, journal_index
+from oms.venue.replication.errors import JournalDamagedError
+from oms.venue.replication.journal_format import SEGMENT_HEADER_BYTES
+from oms.venue.replication.journal_index import index_path
+from oms.venue.replication.journal_recovery import Recovered, recover
+from oms.venue.replication.segment_maker import segment_path
 from tests.support.journals import CLUSTER, copy, entry, fill, flip, make, reopen
 
 SEGMENT = 4608

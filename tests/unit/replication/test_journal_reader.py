@@ -6,12 +6,12 @@ from pathlib import Path
 import pytest
 
 from oms.config import SettingsError
-from oms.plane.log import record_bytes
-from oms.plane.log_constants import RECORD_HEADER_BYTES
-from oms.replication.journal import DiskJournal
-from oms.replication.journal_format import SEGMENT_HEADER_BYTES, trailing_bytes
-from oms.replication.journal_reader import JournalReader
-from oms.replication.segment_maker import segment_path
+from oms.venue.plane.log import record_bytes
+from oms.venue.plane.log_constants import RECORD_HEADER_BYTES
+from oms.venue.replication.journal import DiskJournal
+from oms.venue.replication.journal_format import SEGMENT_HEADER_BYTES, trailing_bytes
+from oms.venue.replication.journal_reader import JournalReader
+from oms.venue.replication.segment_maker import segment_path
 from tests.support.node_on_disk import flip
 from tests.support.raft_cluster import raise_fatal
 

@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from oms.replication import segment_maker
-from oms.replication.journal import DiskJournal, JournalFullError
-from oms.replication.segment_maker import reserve_path, segment_path
+from oms.venue.replication import segment_maker
+from oms.venue.replication.journal import DiskJournal, JournalFullError
+from oms.venue.replication.segment_maker import reserve_path, segment_path
 from tests.support.journals import entry, fill, make, reopen
 from tests.support.raft_cluster import Fatal
 

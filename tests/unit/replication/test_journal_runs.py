@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from oms.replication import journal_cache
-from oms.replication.journal import Entry
+from oms.venue.replication import journal_cache
+from oms.venue.replication.journal import Entry
 from tests.support.journals import make, reopen, wait_for_room
 from tests.support.seeds import seed_of_this_run
 

@@ -6,9 +6,9 @@ import pytest
 
 from oms import bounds
 from oms.messages.link import LostEntries
-from oms.replication import vote_file
-from oms.replication.raft_messages import AppendReply
-from oms.replication.vote_file import VoteFile
+from oms.venue.replication import vote_file
+from oms.venue.replication.raft_messages import AppendReply
+from oms.venue.replication.vote_file import VoteFile
 from tests.simulation.world import SECOND
 from tests.support.raft_cluster import CLUSTER_ID
 

@@ -4,7 +4,7 @@ import msgspec
 import pytest
 
 from oms.messages.link import Replaced
-from oms.replication.errors import JournalDamagedError
+from oms.venue.replication.errors import JournalDamagedError
 from tests.simulation.turned_logs import TurnedLogs
 
 

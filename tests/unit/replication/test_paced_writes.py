@@ -7,13 +7,13 @@ from itertools import pairwise
 
 import pytest
 
-from oms.backup import filling, generation
-from oms.replication import snapshot_file
-from oms.replication.packed_file import pack_in_steps, read_file
-from oms.replication.raft_messages import InstallSnapshot
-from oms.replication.snapshot_receiver import SnapshotReceiver
+from oms.local.backup import filling, generation
 from oms.runtime import system
 from oms.runtime.paced_writer import STEP_BYTES
+from oms.venue.replication import snapshot_file
+from oms.venue.replication.packed_file import pack_in_steps, read_file
+from oms.venue.replication.raft_messages import InstallSnapshot
+from oms.venue.replication.snapshot_receiver import SnapshotReceiver
 
 DATA = random.Random(1).randbytes(3 * STEP_BYTES + 1_000)
 

@@ -5,7 +5,13 @@ from pathlib import Path
 
 import pytest
 
-from oms.replication.packed_file import PACKED, PIECE_BYTES, PackedFile, pack_in_steps, read_file
+from oms.venue.replication.packed_file import (
+    PACKED,
+    PIECE_BYTES,
+    PackedFile,
+    pack_in_steps,
+    read_file,
+)
 from tests.support.seeds import seed_of_this_run
 
 SIZES = (0, 1, 127, 128, PIECE_BYTES - 1, PIECE_BYTES, PIECE_BYTES + 1, 3 * PIECE_BYTES + 77)

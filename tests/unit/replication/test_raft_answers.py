@@ -2,7 +2,7 @@
 
 import pytest
 
-from oms.replication.raft_log import RaftLog
+from oms.venue.replication.raft_log import RaftLog
 from tests.simulation.turned_logs import TurnedLogs
 
 

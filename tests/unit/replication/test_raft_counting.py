@@ -2,7 +2,7 @@
 
 import pytest
 
-from oms.replication.journal import DiskJournal, Entry
+from oms.venue.replication.journal import DiskJournal, Entry
 from tests.simulation.turned_logs import TurnedLogs
 
 

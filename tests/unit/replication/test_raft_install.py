@@ -5,10 +5,10 @@ import errno
 import pytest
 
 from oms import bounds
-from oms.replication import snapshot_receiver, snapshot_sender
-from oms.replication.raft_log import RaftLog
-from oms.replication.raft_messages import AppendEntries, InstallSnapshot, Message
-from oms.replication.raft_transport import RaftTransport, RankedNode
+from oms.venue.replication import snapshot_receiver, snapshot_sender
+from oms.venue.replication.raft_log import RaftLog
+from oms.venue.replication.raft_messages import AppendEntries, InstallSnapshot, Message
+from oms.venue.replication.raft_transport import RaftTransport, RankedNode
 from tests.simulation.turned_logs import Shelf, TurnedLogs
 from tests.support.raft_cluster import Fatal
 
@@ -147,12 +147,12 @@ def dies(*_args: object) -> None:
 
 
 CRASHES = [
-    "oms.replication.snapshot_file.check",
-    "oms.replication.snapshot_receiver._write_intent",
+    "oms.venue.replication.snapshot_file.check",
+    "oms.venue.replication.snapshot_receiver._write_intent",
     "pathlib.Path.rename",
-    "oms.replication.snapshot_receiver.sync_folder",
-    "oms.replication.journal.DiskJournal.rebase",
-    "oms.replication.snapshot_receiver._remove_intent",
+    "oms.venue.replication.snapshot_receiver.sync_folder",
+    "oms.venue.replication.journal.DiskJournal.rebase",
+    "oms.venue.replication.snapshot_receiver._remove_intent",
 ]
 
 
@@ -228,8 +228,8 @@ def test_failing_disk_ends_the_follower(
 @pytest.mark.parametrize(
     "step",
     [
-        "oms.replication.snapshot_receiver.sync_folder",
-        "oms.replication.snapshot_receiver._remove_intent",
+        "oms.venue.replication.snapshot_receiver.sync_folder",
+        "oms.venue.replication.snapshot_receiver._remove_intent",
     ],
 )
 def test_disk_that_fails_half_way_ends_the_node_and_the_next_start_goes_on(

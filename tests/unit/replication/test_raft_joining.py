@@ -2,7 +2,7 @@
 
 import pytest
 
-from oms.replication.raft_messages import (
+from oms.venue.replication.raft_messages import (
     AppendEntries,
     Current,
     Message,
@@ -11,7 +11,7 @@ from oms.replication.raft_messages import (
     RequestVote,
     TimeoutNow,
 )
-from oms.replication.raft_transport import RankedNode
+from oms.venue.replication.raft_transport import RankedNode
 from tests.simulation.turned_logs import TurnedLogs
 
 

@@ -7,8 +7,8 @@ import msgspec
 import pytest
 
 from oms.messages.link import Replaced
-from oms.plane.log_constants import FRAME_HEAD
-from oms.replication.raft_messages import (
+from oms.venue.plane.log_constants import FRAME_HEAD
+from oms.venue.replication.raft_messages import (
     AppendEntries,
     AppendReply,
     AskState,
@@ -30,7 +30,7 @@ from oms.replication.raft_messages import (
     decode,
     encode,
 )
-from oms.replication.raft_session import ADMISSION_MARK, RaftSession
+from oms.venue.replication.raft_session import ADMISSION_MARK, RaftSession
 
 GOLDEN = json.loads((Path(__file__).parents[2] / "golden" / "raft_link.json").read_text())
 N6_FOR_N5 = Replaced("n5", "n6", "h:1", "h:2", "h:3", "h:4", "h:5", "key")

@@ -4,12 +4,12 @@ import pytest
 from pysyncobj import syncobj
 
 from oms import bounds
-from oms.replication import library_check
-from oms.replication.errors import JournalDamagedError, LibraryChangedError
-from oms.replication.raft_core import RaftCore
-from oms.replication.raft_log import RaftLog
-from oms.replication.raft_messages import AppendReply, Message
-from oms.replication.raft_transport import RankedNode
+from oms.venue.replication import library_check
+from oms.venue.replication.errors import JournalDamagedError, LibraryChangedError
+from oms.venue.replication.raft_core import RaftCore
+from oms.venue.replication.raft_log import RaftLog
+from oms.venue.replication.raft_messages import AppendReply, Message
+from oms.venue.replication.raft_transport import RankedNode
 from tests.simulation.turned_logs import TurnedLogs
 from tests.support.raft_cluster import CLUSTER_ID, KEY
 

@@ -2,7 +2,7 @@
 
 import errno
 
-from oms.replication import segment_maker
+from oms.venue.replication import segment_maker
 
 
 def test_reserve_is_used_up_then_nothing_is_taken_and_all_goes_on_when_there_is_space(

@@ -2,8 +2,8 @@
 
 import pytest
 
-from oms.plane.log_constants import NO_RESERVE, NO_ROOM, ROOM
-from oms.replication import raft_voter, room
+from oms.venue.plane.log_constants import NO_RESERVE, NO_ROOM, ROOM
+from oms.venue.replication import raft_voter, room
 from tests.simulation.turned_logs import TurnedLogs
 
 

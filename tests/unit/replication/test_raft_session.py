@@ -5,9 +5,9 @@ import itertools
 
 import pytest
 
-from oms.plane.log import LinkError
-from oms.plane.log_constants import FRAME_HEAD, SEALED_HEAD, TAG_BYTES
-from oms.replication.raft_session import ADMISSION_MARK, RaftSession, new_nonce
+from oms.venue.plane.log import LinkError
+from oms.venue.plane.log_constants import FRAME_HEAD, SEALED_HEAD, TAG_BYTES
+from oms.venue.replication.raft_session import ADMISSION_MARK, RaftSession, new_nonce
 
 KEY = b"k" * 32
 NAMES = ("n1", "n2", "n3")

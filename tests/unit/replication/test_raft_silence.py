@@ -4,7 +4,7 @@ from functools import partial
 
 import pytest
 
-from oms.plane.log_constants import TIMEOUT_MAX_S
+from oms.venue.plane.log_constants import TIMEOUT_MAX_S
 from tests.simulation.logs import Logs
 from tests.simulation.world import MS, SECOND
 

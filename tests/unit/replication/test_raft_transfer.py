@@ -2,8 +2,8 @@
 
 import pytest
 
-from oms.replication.raft_messages import Message, TimeoutNow
-from oms.replication.raft_transport import RankedNode
+from oms.venue.replication.raft_messages import Message, TimeoutNow
+from oms.venue.replication.raft_transport import RankedNode
 from tests.simulation.turned_logs import TurnedLogs
 
 

@@ -12,13 +12,13 @@ import pytest
 
 from oms import bounds
 from oms.config import SettingsError
-from oms.plane.log import LinkError
-from oms.plane.log_constants import FRAME_HEAD
-from oms.replication.frame_stamps import FrameStamps
-from oms.replication.raft_link import Link
-from oms.replication.raft_messages import AppendEntries, Message, Vote
-from oms.replication.raft_session import RaftSession, new_nonce
-from oms.replication.raft_transport import RaftTransport, RankedNode
+from oms.venue.plane.log import LinkError
+from oms.venue.plane.log_constants import FRAME_HEAD
+from oms.venue.replication.frame_stamps import FrameStamps
+from oms.venue.replication.raft_link import Link
+from oms.venue.replication.raft_messages import AppendEntries, Message, Vote
+from oms.venue.replication.raft_session import RaftSession, new_nonce
+from oms.venue.replication.raft_transport import RaftTransport, RankedNode
 from tests.support.raft_cluster import free_addresses
 from tests.support.surroundings import no_file_left
 
@@ -300,7 +300,7 @@ def test_peer_that_does_not_read_is_dropped_at_the_bound(wire: Wire) -> None:
 
 
 def test_handshake_that_hangs_is_ended(wire: Wire, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("oms.replication.raft_transport._SILENCE_MIN_S", 0.05)
+    monkeypatch.setattr("oms.venue.replication.raft_transport._SILENCE_MIN_S", 0.05)
     two = wire.end("n2")
     with wire.stranger() as sock:
         wire.until(lambda: bool(two.transport.refusals))

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from oms.replication import snapshot_file
-from oms.replication.snapshot_file import Snapshot, SnapshotDamaged
+from oms.venue.replication import snapshot_file
+from oms.venue.replication.snapshot_file import Snapshot, SnapshotDamaged
 
 SNAPSHOT = Snapshot(
     cluster_id=5, log_index=300, event_seq=7_000, digest=1 << 63, state=b"state", events_crc=9,

@@ -6,12 +6,12 @@ from types import SimpleNamespace
 
 import pytest
 
-from oms.replication import snapshot_file
-from oms.replication.port import SnapshotOffer
-from oms.replication.raft_messages import InstallReply
-from oms.replication.raft_transport import RankedNode
-from oms.replication.snapshot_receiver import SnapshotReceiver
-from oms.replication.snapshot_sender import SnapshotSender
+from oms.venue.replication import snapshot_file
+from oms.venue.replication.port import SnapshotOffer
+from oms.venue.replication.raft_messages import InstallReply
+from oms.venue.replication.raft_transport import RankedNode
+from oms.venue.replication.snapshot_receiver import SnapshotReceiver
+from oms.venue.replication.snapshot_sender import SnapshotSender
 
 PEER = RankedNode("n2", 1)
 BYTES_PER_S = 5_000

@@ -10,9 +10,9 @@ from random import Random
 import msgspec
 import pytest
 
-from oms.plane.log_constants import LEADER, RAW
-from oms.replication.raft_core import NO_OP
-from oms.replication.raft_messages import AppendEntries, AppendReply, encode
+from oms.venue.plane.log_constants import LEADER, RAW
+from oms.venue.replication.raft_core import NO_OP
+from oms.venue.replication.raft_messages import AppendEntries, AppendReply, encode
 from tests.simulation.turned_logs import TurnedLogs
 from tests.support.raft_cluster import Fatal
 from tests.support.seeds import seed_of_this_run

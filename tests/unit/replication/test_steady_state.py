@@ -4,8 +4,8 @@ import os
 
 import pytest
 
-from oms.plane.log_constants import RAW
-from oms.replication.raft_messages import AppendEntries, AppendReply, PreVoteReply, Vote
+from oms.venue.plane.log_constants import RAW
+from oms.venue.replication.raft_messages import AppendEntries, AppendReply, PreVoteReply, Vote
 from tests.simulation.turned_logs import TurnedLogs
 
 

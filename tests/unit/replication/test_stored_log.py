@@ -8,15 +8,15 @@ from types import SimpleNamespace
 
 import pytest
 
-from oms.backup import remote_files
-from oms.backup.filling import fill_entries
-from oms.backup.remote_files import RemoteFiles, committed_entries
+from oms.local.backup import remote_files
+from oms.local.backup.filling import fill_entries
+from oms.local.backup.remote_files import RemoteFiles, committed_entries
 from oms.messages import link
-from oms.node import stored_files
-from oms.replication.errors import JournalDamagedError
-from oms.replication.journal import DiskJournal
-from oms.replication.journal_reader import JournalReader
-from oms.replication.stored_log import OWN_TYPE, LocalFiles, Position, StoredLog
+from oms.venue.node.events import stored_files
+from oms.venue.replication.errors import JournalDamagedError
+from oms.venue.replication.journal import DiskJournal
+from oms.venue.replication.journal_reader import JournalReader
+from oms.venue.replication.stored_log import OWN_TYPE, LocalFiles, Position, StoredLog
 from tests.support.journals import flip
 from tests.support.seeds import seed_of_this_run
 

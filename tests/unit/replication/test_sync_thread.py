@@ -9,9 +9,9 @@ from contextlib import closing
 
 import pytest
 
-from oms.replication.journal import DiskJournal
-from oms.replication.journal_recovery import read_mark
-from oms.replication.sync_thread import SyncThread
+from oms.venue.replication.journal import DiskJournal
+from oms.venue.replication.journal_recovery import read_mark
+from oms.venue.replication.sync_thread import SyncThread
 from tests.support.raft_cluster import raise_fatal
 
 OWNER = {"cluster_id": 7, "node_id": "n1", "segment_bytes": 1 << 20}

@@ -4,8 +4,14 @@ from pathlib import Path
 
 import pytest
 
-from oms.replication.errors import JournalDamagedError
-from oms.replication.vote_file import COPY_BYTES, COPY_OFFSETS, FILE_BYTES, VoteFile, is_joining
+from oms.venue.replication.errors import JournalDamagedError
+from oms.venue.replication.vote_file import (
+    COPY_BYTES,
+    COPY_OFFSETS,
+    FILE_BYTES,
+    VoteFile,
+    is_joining,
+)
 
 CLUSTER = 7
 

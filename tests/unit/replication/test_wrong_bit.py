@@ -5,11 +5,11 @@ from pathlib import Path
 
 import pytest
 
-from oms.replication.errors import JournalDamagedError
-from oms.replication.journal_reader import JournalReader
-from oms.replication.journal_recovery import recover
-from oms.replication.segment_maker import segment_path
-from oms.replication.wrong_bit import SECTOR_BYTES
+from oms.venue.replication.errors import JournalDamagedError
+from oms.venue.replication.journal_reader import JournalReader
+from oms.venue.replication.journal_recovery import recover
+from oms.venue.replication.segment_maker import segment_path
+from oms.venue.replication.wrong_bit import SECTOR_BYTES
 from tests.support.journals import CLUSTER, fill, flip, make
 
 PAYLOAD = random.Random(4).randbytes(1_501)

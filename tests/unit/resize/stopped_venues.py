@@ -9,8 +9,8 @@ from unittest.mock import patch
 import msgspec
 
 from oms.admin.samples import demo_config
-from oms.replication.journal import DiskJournal
-from oms.replication.journal_reader import JournalReader
+from oms.venue.replication.journal import DiskJournal
+from oms.venue.replication.journal_reader import JournalReader
 from tests.support.journals import fill
 from tests.support.oms_command import oms_here
 from tests.support.raft_cluster import raise_fatal

@@ -17,17 +17,17 @@ from oms.datadir.cluster_file import read_cluster
 from oms.datadir.folder import RESIZING_FILE, load_gateway, load_node, open_folder, open_unchecked
 from oms.errors import StorageError
 from oms.local.new_venue import format_folder
+from oms.local.resize.directory import Directory
+from oms.local.resize.one_host import resize_one_host
+from oms.local.resize.request import Request
 from oms.messages.link import Replaced
-from oms.node.snapshot_shelf import NodeFolder, stopped
-from oms.replication.raft_messages import Change
-from oms.replication.raft_session import members_hash
-from oms.replication.vote_file import VoteFile, read_vote
-from oms.resize.directory import Directory
-from oms.resize.one_host import resize_one_host
-from oms.resize.request import Request
 from oms.service import installed
 from oms.service.units import TARGET_FILE
-from oms.transport import keys
+from oms.venue.node.recovery.snapshot_shelf import NodeFolder, stopped
+from oms.venue.replication.raft_messages import Change
+from oms.venue.replication.raft_session import members_hash
+from oms.venue.replication.vote_file import VoteFile, read_vote
+from oms.wire.transport import keys
 from tests.hosts.loopback_site import oms
 from tests.support.oms_command import oms_here
 from tests.unit.resize import stopped_venues as venues

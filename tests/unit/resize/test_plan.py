@@ -6,7 +6,7 @@ import pytest
 
 from oms.datadir.cluster_file import HostedNode
 from oms.errors import CommandRejected
-from oms.resize.plan import Report, Resize, awaited, choose_source
+from oms.local.resize.plan import Report, Resize, awaited, choose_source
 
 
 def resize_of(old_count, new_count):

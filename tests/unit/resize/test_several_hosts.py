@@ -8,7 +8,7 @@ import pytest
 
 from oms.datadir.cluster_file import read_cluster
 from oms.datadir.folder import load_gateway, open_folder
-from oms.replication.vote_file import VoteFile, read_vote
+from oms.venue.replication.vote_file import VoteFile, read_vote
 from tests.hosts.loopback_site import Site
 from tests.hosts.resizing import CLEANUP, add_host
 from tests.life.clients import write_config

@@ -36,7 +36,7 @@ def test_numbers_are_found_in_the_prose_of_a_guide(text, names):
 
 def test_tidy_checks_every_page_of_the_manual_except_the_release_notes(tmp_path):
     checked = ["README.md", "docs/a.md", "docs/protocols/a.md", "docs/reference/a.md"]
-    for path in [*checked, *NOTES, "oms/link/README.md"]:
+    for path in [*checked, *NOTES, "oms/venue/link/README.md"]:
         page = tmp_path / path
         page.parent.mkdir(parents=True, exist_ok=True)
         page.write_text(NOTES.get(path, "") + "Release 0.1.0 ignores it.\n")

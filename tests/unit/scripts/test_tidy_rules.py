@@ -21,30 +21,30 @@ def rules(path: str, text: str) -> list[str]:
 @pytest.mark.parametrize(
     ("path", "line", "rule"),
     [
-        ("oms/wire/soupbin.py", "from oms.node import loop", "imports"),
+        ("oms/wire/soupbin.py", "from oms.venue.node import loop", "imports"),
         ("oms/wire/soupbin.py", "from ..node import loop", "imports"),
-        ("oms/_core/ladder.pyx", "from oms.node cimport loop", "imports"),
-        ("oms/_core/books/ladder.pxd", "cimport oms.node.loop as loop", "imports"),
-        ("oms/_core/ladder.pxi", "from oms.node.loop cimport (run,\n    stop)", "imports"),
+        ("oms/_core/ladder.pyx", "from oms.venue.node cimport loop", "imports"),
+        ("oms/_core/books/ladder.pxd", "cimport oms.venue.node.loop as loop", "imports"),
+        ("oms/_core/ladder.pxi", "from oms.venue.node.loop cimport (run,\n    stop)", "imports"),
         ("oms/client/aio.py", "import oms._core.engine", "separation"),
-        ("oms/check/judge.py", "from oms.node import loop", "separation"),
-        ("oms/node/loop.py", "from oms.testvenue import controls", "layers"),
-        ("oms/node/loop.py", "from oms import timetable", "layers"),
-        ("oms/plane/node.pyx", "from oms.node cimport loop", "layers"),
+        ("oms/check/judge.py", "from oms.venue.node import loop", "separation"),
+        ("oms/venue/node/loop.py", "from oms.testvenue import controls", "layers"),
+        ("oms/venue/node/loop.py", "from oms import timetable", "layers"),
+        ("oms/venue/plane/node.pyx", "from oms.venue.node cimport loop", "layers"),
         ("oms/lab/market.py", "import oms.cli.admin.administrator", "layers"),
-        ("oms/reference/day.py", "import oms._core.engine", "layers"),
+        ("oms/reference/trading/day.py", "import oms._core.engine", "layers"),
         (
             "gateways/binary/server.py",
-            "def f():\n    from oms.replication import port",
+            "def f():\n    from oms.venue.replication import port",
             "separation",
         ),
         ("oms/_core/ladder.pyx", "import time", "pure"),
         ("oms/wire/soupbin.py", "from os import path", "pure"),
         ("gateways/binary/session.py", "import asyncio", "pure"),
         ("oms/wire/soupbin.py", "import zmq", "libraries"),
-        ("oms/node/loop.py", "from pysyncobj import SyncObj", "pysyncobj"),
+        ("oms/venue/node/loop.py", "from pysyncobj import SyncObj", "pysyncobj"),
         ("tests/unit/test_a.py", "import pickle", "pickle"),
-        ("oms/replication/journal.py", "from pysyncobj import pickle", "pickle"),
+        ("oms/venue/replication/journal.py", "from pysyncobj import pickle", "pickle"),
         ("gateways/api/fills.py", 'QUERY = "SELECT 1"', "sql"),
         ("gateways/api/fills.py", 'PART = "JOIN kinds USING (kind)"', "sql"),
         ("gateways/api/fills.py", 'PART = "AND o.day = :day"', "sql"),
@@ -62,17 +62,17 @@ def rules(path: str, text: str) -> list[str]:
         ("oms/_core/ladder.pyx", "cdef double mid = 0", "floats"),
         ("gateways/binary/session.py", "x = 1.5", "floats"),
         ("gateways/binary/session.py", "x = float(1)", "floats"),
-        ("oms/node/loop.py", "def f():\n    return socket.socket(1)", "sockets"),
-        ("oms/node/loop.py", "puller = context.socket(zmq.PULL)", "sockets"),
-        ("oms/node/loop.py", "last_px = 1", "names"),
-        ("oms/node/loop.py", "def amend_order(): ...", "names"),
-        ("oms/node/loop.py", "def f(uid): ...", "names"),
-        ("oms/node/utils.py", "", "homeless"),
+        ("oms/venue/node/loop.py", "def f():\n    return socket.socket(1)", "sockets"),
+        ("oms/venue/node/loop.py", "puller = context.socket(zmq.PULL)", "sockets"),
+        ("oms/venue/node/loop.py", "last_px = 1", "names"),
+        ("oms/venue/node/loop.py", "def amend_order(): ...", "names"),
+        ("oms/venue/node/loop.py", "def f(uid): ...", "names"),
+        ("oms/venue/node/utils.py", "", "homeless"),
         ("oms/misc/loop.py", "", "folders"),
-        ("oms/node/__init__.py", "from oms.node.loop import run", "init"),
-        ("oms/node/loop.py", "# TO" + "DO: later", "unfinished"),
-        ("oms/node/loop.py", "x = '" + "a" * 100 + "'", "columns"),
-        ("oms/node/loop.py", "x = 1\n" * 601, "size"),
+        ("oms/venue/node/__init__.py", "from oms.venue.node.loop import run", "init"),
+        ("oms/venue/node/loop.py", "# TO" + "DO: later", "unfinished"),
+        ("oms/venue/node/loop.py", "x = '" + "a" * 100 + "'", "columns"),
+        ("oms/venue/node/loop.py", "x = 1\n" * 601, "size"),
     ],
 )
 def test_a_rule_fires(path: str, line: str, rule: str) -> None:
@@ -83,7 +83,7 @@ def test_a_rule_fires(path: str, line: str, rule: str) -> None:
 @pytest.mark.parametrize(
     ("path", "text"),
     [
-        ("oms/node/loop.py", "import oms\nfrom oms.wire import frames\nimport time"),
+        ("oms/venue/node/loop.py", "import oms\nfrom oms.wire import frames\nimport time"),
         ("gateways/binary/server.py", "from oms.gateways.binary import session\nimport asyncio"),
         ("oms/_core/engine.pyx", "from oms.messages.link import Totals"),
         ("oms/_core/ladder.pyx", "cdef int best(Side* side) noexcept nogil:\n    return 0"),
@@ -94,13 +94,13 @@ def test_a_rule_fires(path: str, line: str, rule: str) -> None:
         ("oms/_core/ladder.pyx", "cdef class Ladder:\n    cdef int[4] lanes"),
         ("oms/_core/ladder.pyx", "# a double is never used\nx = 'float'"),
         ("oms/_core/books/ladder.pxd", 'cdef extern from "x.h" nogil:\n    int f(int a)'),
-        ("oms/node/loop.py", "if future.cancelled(): ..."),
-        ("oms/node/loop.py", "text = 'context.socket()'"),
-        ("oms/node/loop.py", "x = '" + "a" * 94 + "'"),
-        ("oms/history/queries/fills.py", 'db.execute("SELECT 1")'),
+        ("oms/venue/node/loop.py", "if future.cancelled(): ..."),
+        ("oms/venue/node/loop.py", "text = 'context.socket()'"),
+        ("oms/venue/node/loop.py", "x = '" + "a" * 94 + "'"),
+        ("oms/venue/history/queries/fills.py", 'db.execute("SELECT 1")'),
         ("oms/cli/fills.py", "session.execute(command)"),
         ("tests/unit/test_a.py", "import pysyncobj, zmq"),
-        ("oms/node/__init__.py", ""),
+        ("oms/venue/node/__init__.py", ""),
     ],
 )
 def test_a_good_file_breaks_no_rule(path: str, text: str) -> None:
@@ -116,7 +116,7 @@ def test_a_cython_file_without_header_is_found() -> None:
 def test_an_allowed_place_may_break_its_rule() -> None:
     """The wall has doors, each with its reason in tidy.toml."""
     text = HEADER + "from pysyncobj import SyncObj\n"
-    assert rules("oms/replication/library.py", text) == []
+    assert rules("oms/venue/replication/library.py", text) == []
 
 
 def test_a_module_nobody_imports_is_found() -> None:

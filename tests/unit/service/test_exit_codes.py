@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from oms.config import GatewaySettings, NodeSettings, SettingsError, load
-from oms.replication import raft_sockets
 from oms.service.exit_codes import exit_code
+from oms.venue.replication import raft_sockets
 
 
 def refusal(cause: Exception | None = None) -> SettingsError:

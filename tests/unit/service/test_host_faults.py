@@ -10,12 +10,12 @@ import sys
 
 import pytest
 
-from oms.history.process_logs import journal_rows
-from oms.node.apply_note import ApplyNote
-from oms.node.storage_hint import storage_hint
 from oms.runtime import hangup
 from oms.runtime.process_log import report_failed_start
 from oms.service import units
+from oms.venue.history.writing.process_logs import journal_rows
+from oms.venue.node.recovery.apply_note import ApplyNote
+from oms.venue.node.recovery.storage_hint import storage_hint
 
 PLACE = units.Place("/opt/python", "/srv/venue")
 

@@ -12,7 +12,7 @@ from typing import get_args, get_type_hints
 
 from starlette.routing import WebSocketRoute
 
-from oms.gateways.api.stream_messages import Subscribe
+from oms.gateways.api.schema.stream_messages import Subscribe
 from oms.gateways.dialects.alpaca.dialect import ALPACA
 from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.grpc import quorate_pb2 as pb

@@ -7,10 +7,10 @@ from unittest import mock
 
 import pytest
 
-from oms.gateways.api import client_stream
-from oms.gateways.api.client_stream import ClientStream
 from oms.gateways.api.stream_end import End
-from oms.gateways.api.turns import Pacing
+from oms.gateways.api.streams import client_stream
+from oms.gateways.api.streams.client_stream import ClientStream
+from oms.gateways.api.streams.turns import Pacing
 from oms.messages.enums import CredentialKind, Entitlement
 from tests.readers.bot_gateway import SkippingLoop
 from tests.unit.gateways import credentials

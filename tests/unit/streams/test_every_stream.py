@@ -12,7 +12,7 @@ from unittest import mock
 
 import pytest
 
-from oms.gateways.api import outbox
+from oms.gateways.api.streams import outbox
 from oms.gateways.grpc import previous_day
 from oms.messages import admin_commands as ac
 from oms.messages.commands import OrderStatusQuery

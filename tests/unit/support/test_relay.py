@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from oms.chaos.relay import Way
+from oms.check.chaos.relay import Way
 from tests.support.relay import Relay, Relays
 
 SECONDS = 10.0

@@ -234,7 +234,7 @@ def test_a_failure_is_not_hidden_by_an_earlier_pass(tmp_path):
 @pytest.mark.parametrize(
     ("changed", "text"),
     [
-        ("gateways/http/web/admin.js", "def test_the_http_page(): pass"),
+        ("gateways/http/web/admin/admin.js", "def test_the_http_page(): pass"),
         ("docs/reference/health.md", 'PAGE = DOCS / "reference" / "health.md"'),
         ("docs/reference/health.md", 'PAGES = [f"{name}.md" for name in ["reference/health"]]'),
         ("docs/reference/health.md", 'PAGE = Path("health").with_suffix(".md")'),
@@ -256,7 +256,7 @@ def test_a_file_without_importers_affects_the_tests_that_use_it(tmp_path, change
     "changed",
     [
         "oms/wire/fix_reports.pyx",
-        "oms/transport/sockets.py",
+        "oms/wire/transport/sockets.py",
         "scripts/requirements.py",
         "scripts/test",
     ],

@@ -32,13 +32,13 @@ from oms.messages.commands import Act, GatewayLost, Login
 from oms.messages.enums import Entitlement, EventKind, Phase, Protocol, SessionOption
 from oms.messages.event_records import unpack_event
 from oms.messages.packing import pack_batch
-from oms.metrics.sheet import Sheet
 from oms.runtime.process_log import Log
-from oms.timetable.first_schedule import schedule_files
-from oms.timetable.follower import LOOK_S, Follower
-from oms.timetable.keeper import Clock
-from oms.timetable.missing_commands import cuts_day_short, resuming
-from oms.timetable.timetable_file import change_mark, suspension
+from oms.venue.metrics.sheet import Sheet
+from oms.venue.timetable.first_schedule import schedule_files
+from oms.venue.timetable.follower import LOOK_S, Follower
+from oms.venue.timetable.keeper import Clock
+from oms.venue.timetable.missing_commands import cuts_day_short, resuming
+from oms.venue.timetable.timetable_file import change_mark, suspension
 from tests.support.crash_load import new_seed
 from tests.support.older_rules import begin_with_rules
 from tests.support.prometheus import values

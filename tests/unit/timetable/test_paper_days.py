@@ -4,7 +4,7 @@ from datetime import datetime
 
 import pytest
 
-from oms.timetable.paper_days import SCHEDULE, DayChange
+from oms.venue.timetable.paper_days import SCHEDULE, DayChange
 
 SECOND_NS = 10**9
 

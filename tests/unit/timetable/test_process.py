@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from oms.datadir.processes import TIMETABLE
-from oms.metrics.companion import become
-from oms.timetable.main import follow
+from oms.venue.metrics.companion import become
+from oms.venue.timetable.main import follow
 
 
 def test_a_folder_without_a_venue_ends_it(

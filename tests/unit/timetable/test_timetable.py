@@ -9,7 +9,7 @@ import pytest
 
 from oms.admin.trading_day import wall_ns
 from oms.messages.enums import Phase
-from oms.timetable.timetable import Change, Timetable
+from oms.venue.timetable.timetable import Change, Timetable
 from tests.support.timetables import EXCHANGE, NIGHT, at, timetable
 
 

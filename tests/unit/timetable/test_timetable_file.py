@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from oms.config import SettingsError
-from oms.timetable.timetable_file import read_timetable
+from oms.venue.timetable.timetable_file import read_timetable
 from tests.support.procedures import ROOT
 from tests.support.timetables import EXCHANGE, timetable
 

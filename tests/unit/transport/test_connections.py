@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 import zmq
 
-from oms.transport import keys, sockets
-from oms.transport.connections import Connections
-from oms.transport.keys import ZapHandler
-from oms.transport.sockets import Context, Socket
+from oms.wire.transport import keys, sockets
+from oms.wire.transport.connections import Connections
+from oms.wire.transport.keys import ZapHandler
+from oms.wire.transport.sockets import Context, Socket
 from tests.support.key_files import make_keys
 
 READERS_MAX = 2

@@ -5,12 +5,12 @@ import sys
 
 import zmq
 
-from oms.transport import sockets
+from oms.wire.transport import sockets
 
 # A caught exception's traceback puts the objects of its frames into such a cycle.
 IN_A_CYCLE = """
 import gc, zmq
-from oms.transport import sockets
+from oms.wire.transport import sockets
 
 class Owner:
     def __init__(self):

@@ -12,10 +12,10 @@ import zmq
 from zmq.utils import z85
 
 from oms.config import SettingsError
-from oms.transport import keys, sockets
-from oms.transport.keys import Role, ZapHandler
-from oms.transport.published_keys import FORMER
-from oms.transport.sockets import Context, KeyPair, Socket
+from oms.wire.transport import keys, sockets
+from oms.wire.transport.keys import Role, ZapHandler
+from oms.wire.transport.published_keys import FORMER
+from oms.wire.transport.sockets import Context, KeyPair, Socket
 from tests.support.key_files import make_keys
 
 

@@ -8,11 +8,11 @@ import pytest
 
 from oms.config import SettingsError
 from oms.datadir.processes import Program
-from oms.replication.raft_sockets import listen
 from oms.runtime.process_log import Log
 from oms.service.exit_codes import exit_code
 from oms.service.listening import find_own_addresses
-from oms.transport import names, own_addresses
+from oms.venue.replication.raft_sockets import listen
+from oms.wire.transport import names, own_addresses
 
 ADDRESSES = {"here": "127.0.1.1", "localhost": "127.0.0.1", "a": "192.0.2.1", "b": "198.51.100.1"}
 ROUTES = {"192.0.2.1": "192.0.2.7", "198.51.100.1": "198.51.100.7"}

@@ -10,15 +10,20 @@ import pytest
 
 from oms.bounds import OPEN_FILES_MAX
 from oms.config import SettingsError
-from oms.transport import process_start
-from oms.transport.process_start import open_files_max, pin_to_core, raise_open_files, wait_for_name
+from oms.wire.transport import process_start
+from oms.wire.transport.process_start import (
+    open_files_max,
+    pin_to_core,
+    raise_open_files,
+    wait_for_name,
+)
 
 
 def test_the_limit_of_open_files_is_the_hard_one() -> None:
     """In a process of its own, which begins with less than it may have."""
     program = (
         "import resource\n"
-        "from oms.transport.process_start import open_files_max, raise_open_files\n"
+        "from oms.wire.transport.process_start import open_files_max, raise_open_files\n"
         "resource.setrlimit(resource.RLIMIT_NOFILE, (64, 256))\n"
         "raise_open_files()\n"
         "print(open_files_max(), *resource.getrlimit(resource.RLIMIT_NOFILE))\n"
@@ -90,7 +95,7 @@ class Names:
         self._known_at_s = known_at_s
         patch.setattr(process_start.time, "monotonic", lambda: self.now_s)
         patch.setattr(process_start.time, "sleep", self.sleep)
-        patch.setattr("oms.transport.names._names", {})
+        patch.setattr("oms.wire.transport.names._names", {})
         patch.setattr(socket, "getaddrinfo", self.ask)
 
     def sleep(self, seconds: float) -> None:

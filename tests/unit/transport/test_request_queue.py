@@ -8,11 +8,11 @@ from contextlib import closing
 import pytest
 import zmq
 
-from oms.plane.zmq_socket import ZmqSocket
 from oms.runtime.process_log import Log
-from oms.transport import keys, request_queue, sockets
-from oms.transport.connections import Connections
-from oms.transport.request_queue import RequestQueue
+from oms.venue.plane.zmq_socket import ZmqSocket
+from oms.wire.transport import keys, request_queue, sockets
+from oms.wire.transport.connections import Connections
+from oms.wire.transport.request_queue import RequestQueue
 from tests.support.key_files import make_keys
 
 

@@ -15,8 +15,8 @@ import zmq
 from oms.admin.requests import NoAnswer, NodeRequests
 from oms.config import NodeAddress
 from oms.messages import link
-from oms.transport import dialing, keys, names, sockets, traffic
-from oms.transport.watchdog import OVERDUE_NS, Watchdog
+from oms.wire.transport import dialing, keys, names, sockets, traffic
+from oms.wire.transport.watchdog import OVERDUE_NS, Watchdog
 
 PAIR = sockets.KeyPair(*zmq.curve_keypair())
 DATA = bytes(150_000)
@@ -161,7 +161,7 @@ def test_ipv6_is_used_only_for_a_name_without_ipv4(records):
 def test_the_resolver_of_clients_needs_no_module_of_unix():
     program = (
         "import sys, oms.config; sys.platform = 'win32'; sys.modules['fcntl'] = None;"
-        "import oms.transport.names"
+        "import oms.wire.transport.names"
     )
     subprocess.run([sys.executable, "-c", program], check=True, timeout=60)
 

@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 import zmq
 
-from oms.transport import keys, sockets
-from oms.transport.keys import ZapHandler
-from oms.transport.sockets import Context
+from oms.wire.transport import keys, sockets
+from oms.wire.transport.keys import ZapHandler
+from oms.wire.transport.sockets import Context
 from tests.support.key_files import make_keys
 from tests.support.surroundings import has_ipv6
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from oms.transport import topics
-from oms.transport.topics import Executions, MarketData
+from oms.wire.transport import topics
+from oms.wire.transport.topics import Executions, MarketData
 
 
 @pytest.mark.parametrize("account_id", [1, 42, 4096])

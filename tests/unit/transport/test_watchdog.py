@@ -1,6 +1,6 @@
 """A socket is replaced after five seconds of waiting, and less often while its peer stays away."""
 
-from oms.transport.watchdog import Watchdog
+from oms.wire.transport.watchdog import Watchdog
 
 SECOND = 10**9
 

@@ -8,7 +8,8 @@ import pytest
 from msgspec.structs import replace
 
 from oms.bounds import EVENT_BYTES
-from oms.gateways.api import order_states, translate
+from oms.gateways.api import translate
+from oms.gateways.api.orders import order_states
 from oms.messages.enums import EventFlag, EventKind, Side, TimeInForce
 from oms.messages.event_records import lead_of, place_of, unpack_event
 from oms.messages.order import Orders, apply_event, happened, new_state

@@ -9,7 +9,7 @@ from oms.bounds import EVENT_BYTES, SHAPES_MAX
 from oms.gateways.binary.translate import Translator
 from oms.messages.enums import EventFlag, EventKind, OrdType, TimeInForce
 from oms.messages.event_records import EVENT, OrderTerms, pick, place_of
-from oms.plane.link import PathCounts
+from oms.venue.plane.link import PathCounts
 from oms.wire import ouch
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import Option, Tag, build_appendage, parse_appendage

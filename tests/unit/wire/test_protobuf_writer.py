@@ -6,7 +6,7 @@ import msgspec
 import pytest
 from msgspec import inspect
 
-from oms.gateways.api import contract as c
+from oms.gateways.api.schema import contract as c
 from oms.gateways.grpc.messages import to_message
 from oms.grpc import quorate_pb2 as pb
 from oms.wire.protobuf_writer import Writer, repeated

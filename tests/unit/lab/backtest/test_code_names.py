@@ -2,7 +2,7 @@
 
 import pytest
 
-from oms.lab.backtest.code_names import Import, names_in
+from oms.lab.sweeps.code_names import Import, names_in
 
 
 def names(body):

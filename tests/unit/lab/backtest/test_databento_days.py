@@ -9,10 +9,11 @@ import pytest
 from oms.config import SettingsError
 from oms.errors import InvalidArgument
 from oms.lab import BacktestWarning, Market
-from oms.replay import csv_source, databento, databento_levels
-from oms.replay.databento_gaps import FlaggedGaps
+from oms.replay.formats import databento, databento_levels
+from oms.replay.formats.databento_gaps import FlaggedGaps
 from oms.replay.lobster import Kind
 from oms.replay.recording import read
+from oms.replay.tables import csv_source
 from tests.unit.lab.alarms import accepted
 from tests.unit.replay.dbn_files import DATES, DAY_S, FLAGS, at, csv_file, dbn_file, levels, order
 

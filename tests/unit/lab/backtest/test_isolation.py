@@ -11,8 +11,8 @@ import pandas as pd
 import pytest
 
 from oms.lab import BacktestWarning, sweep
-from oms.lab.backtest.strategy_fingerprint import value_fingerprint
-from oms.lab.backtest.strategy_variables import UserCode
+from oms.lab.sweeps.strategy_fingerprint import value_fingerprint
+from oms.lab.sweeps.strategy_variables import UserCode
 from oms.runtime.children import child_environment
 from tests.support.sweep_days import load, take, write_day
 
@@ -196,7 +196,7 @@ def test_the_fingerprint_of_a_frame_changes_only_with_its_content():
 
 def test_the_fingerprint_is_the_same_in_another_process():
     text = f"""{PROGRAM}{COUNTERS["object"]}
-from oms.lab.backtest.strategy_fingerprint import UserCode, value_fingerprint
+from oms.lab.sweeps.strategy_fingerprint import UserCode, value_fingerprint
 count.calls += [set("abcdefgh"), np.arange(3), object(), lambda side: side in {{"BUY", "SELL", ""}}]
 print(value_fingerprint(strategy, UserCode(strategy)))
 """

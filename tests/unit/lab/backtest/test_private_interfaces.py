@@ -9,10 +9,10 @@ from numba.core import callconv, ir
 from numba.experimental import jitclass
 
 from oms.lab import compiled
-from oms.lab.backtest import strategy_variables
-from oms.lab.backtest.shipping import code_pickler, numba_functions
-from oms.lab.backtest.shipping.parcel import CannotStart, Parcel
 from oms.lab.private_interfaces import InterfaceChanged
+from oms.lab.sweeps import strategy_variables
+from oms.lab.sweeps.shipping import code_pickler, numba_functions
+from oms.lab.sweeps.shipping.parcel import CannotStart, Parcel
 
 
 @pytest.fixture(autouse=True)

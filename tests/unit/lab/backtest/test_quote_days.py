@@ -9,8 +9,8 @@ import pytest
 
 from oms.errors import InvalidArgument
 from oms.lab import Market, sweep
-from oms.replay import databento_levels, quote_tables
-from oms.replay.level_conversion import OFF_BOOK
+from oms.replay.formats import databento_levels, quote_tables
+from oms.replay.formats.level_conversion import OFF_BOOK
 from tests.unit.replay import dbn_files
 
 pytestmark = pytest.mark.filterwarnings("ignore::oms.lab.BacktestWarning")

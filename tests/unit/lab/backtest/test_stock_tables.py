@@ -12,8 +12,8 @@ import pytest
 
 from oms.errors import InvalidArgument
 from oms.lab import Market
-from oms.replay import frames
 from oms.replay.recording import read
+from oms.replay.tables import frames
 from tests.unit.replay import dbn_files
 
 pytestmark = pytest.mark.filterwarnings("ignore::oms.lab.BacktestWarning")

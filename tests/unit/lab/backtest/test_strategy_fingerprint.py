@@ -6,8 +6,8 @@ from enum import Enum, IntEnum
 
 import pytest
 
-from oms.lab.backtest.strategy_fingerprint import value_fingerprint
-from oms.lab.backtest.strategy_variables import UserCode
+from oms.lab.sweeps.strategy_fingerprint import value_fingerprint
+from oms.lab.sweeps.strategy_variables import UserCode
 
 
 def fingerprint(strategy):

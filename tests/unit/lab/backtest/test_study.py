@@ -16,8 +16,8 @@ import pytest
 
 from oms.errors import InvalidArgument, StorageError
 from oms.lab import BacktestWarning, Market, sweep
-from oms.lab.backtest import workers
-from oms.lab.backtest.study import executors, results_file
+from oms.lab.sweeps import workers
+from oms.lab.sweeps.study import executors, results_file
 from oms.runtime.children import child_environment
 from tests.support.sweep_days import load, rows_of, serial_rows, take, two_days, write_day
 

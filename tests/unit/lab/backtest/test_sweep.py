@@ -17,8 +17,8 @@ import psutil
 import pytest
 
 from oms.lab import BacktestWarning, Market
-from oms.lab.backtest import workers
-from oms.lab.backtest.sweep_progress import SweepBar
+from oms.lab.sweeps import workers
+from oms.lab.sweeps.sweep_progress import SweepBar
 from oms.runtime.children import child_environment
 
 PROGRAM = """

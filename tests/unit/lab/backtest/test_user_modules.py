@@ -14,8 +14,8 @@ import pytest
 
 from oms.errors import InvalidArgument
 from oms.lab import sweep
-from oms.lab.backtest import workers
 from oms.lab.backtest.run_of import BacktestWarning
+from oms.lab.sweeps import workers
 from oms.runtime.children import child_environment
 from tests.support.page_examples import ROOT
 from tests.support.sweep_days import load, write_day

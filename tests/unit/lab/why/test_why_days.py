@@ -12,13 +12,13 @@ from oms.cli.report.places import ReportPaths, in_venue_zone
 from oms.client import Terms
 from oms.datadir.folder import FORMAT_VERSION, DataFolder, GatewayAddress, VenueFile, to_toml
 from oms.errors import InvalidArgument
-from oms.history.reports import ORDERS
-from oms.history.store import tables_of
 from oms.lab import Market
 from oms.lab.why import prices
 from oms.lab.why.explain import explain
 from oms.local.testvenue.fix_failure import describe
 from oms.local.venue import LocalVenue
+from oms.venue.history.reading.reports import ORDERS
+from oms.venue.history.store import tables_of
 
 BERLIN = ZoneInfo("Europe/Berlin")
 FRIDAY, MONDAY, TUESDAY = "2026-03-27", "2026-03-30", "2026-03-31"

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from oms.local import host as host_module
-from oms.replication import journal_folder
+from oms.venue.replication import journal_folder
 from tests.unit.local.site.folders import make
 
 

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from oms.admin.samples import demo_config
 from oms.local.host import Host
 from oms.local.site import make_site, parse
-from oms.transport import keys
+from oms.wire.transport import keys
 
 NODES = ("n1=10.0.1.11", "n2=10.0.1.12:8001", "n3=[fd00::13]")
 CONFIG = replace(demo_config(1), users=[])  # hashing passwords takes a while

@@ -14,7 +14,7 @@ from oms.datadir.folder import open_folder
 from oms.gateways.http.hosts import Hosts
 from oms.local import host as host_module
 from oms.local.host import Host
-from oms.transport import keys
+from oms.wire.transport import keys
 from tests.unit.local.site.folders import check_words, format_gateway, format_node, host_key, make
 
 

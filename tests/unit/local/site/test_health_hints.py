@@ -5,7 +5,7 @@ import socket
 from unittest.mock import Mock
 
 from oms.datadir.ports import free_ports
-from oms.local.health import ENDED, SILENT, advice_from_afar
+from oms.local.health.verdict import ENDED, SILENT, advice_from_afar
 from tests.support.oms_command import oms_here
 from tests.unit.local.site.folders import make
 from tests.unit.local.test_health_findings import cluster, look

@@ -14,7 +14,7 @@ from oms.datadir.folder import RESIZING_FILE, load_gateway, load_node, open_fold
 from oms.local import issued, new_keys
 from oms.local.replacement import replace_in_site
 from oms.service import main as service
-from oms.transport.published_keys import read_revision
+from oms.wire.transport.published_keys import read_revision
 from tests.support.oms_command import oms_here
 from tests.unit.local.site.folders import make
 from tests.unit.local.site.test_replacing import accepted, standing

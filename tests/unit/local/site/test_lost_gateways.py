@@ -14,8 +14,8 @@ from oms.local.new_keys import late_gateways
 from oms.local.replacement import replace_in_site
 from oms.local.site import allow_administration, parse
 from oms.messages.link import AnnounceGateway, Gateways
-from oms.transport import keys
-from oms.transport.published_keys import read_revision
+from oms.wire.transport import keys
+from oms.wire.transport.published_keys import read_revision
 from tests.hosts.loopback_site import Site, oms
 from tests.support.oms_command import oms_here
 from tests.unit.local.site.folders import host_key, make

@@ -13,8 +13,8 @@ from oms.local.host import Host
 from oms.local.replacement import replace_in_site
 from oms.local.site import parse
 from oms.messages.link import Replaced, Status
-from oms.replication import vote_file
-from oms.transport import keys
+from oms.venue.replication import vote_file
+from oms.wire.transport import keys
 from tests.unit.cli.test_tables import status
 from tests.unit.local.site.folders import NODES, check_words, format_node, host_key, make
 

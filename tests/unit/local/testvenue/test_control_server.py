@@ -8,7 +8,7 @@ import pytest
 
 from oms.admin.samples import demo_config
 from oms.datadir import control_on_demand
-from oms.gateways.api.problems import Refusal
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.testvenue.control_client import STARTS_MAX, ControlClient
 from oms.local.companions import control
 from oms.local.testvenue.control_server import ControlServer

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from oms.node import polling
+from oms.venue.node import polling
 from tests.support.node_bench import Bench, FakePoller
 from tests.support.node_parts import FakeSocket, login
 

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from oms.messages import link
-from oms.node.clock_watch import DOUBT_NS
+from oms.venue.node.clocks.clock_watch import DOUBT_NS
 from tests.support.node_bench import Bench, encode
 from tests.support.node_parts import NOW_NS, login, order
 

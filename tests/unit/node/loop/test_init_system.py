@@ -3,7 +3,7 @@
 import msgspec
 import pytest
 
-from oms.node.loop import LEADER_HEARD_NS
+from oms.venue.node.loop import LEADER_HEARD_NS
 from tests.support.node_bench import Bench
 
 

@@ -6,7 +6,7 @@ import pytest
 from oms.bounds import STATUS_PERIOD_NS
 from oms.messages import link
 from oms.messages.commands import Login
-from oms.node.feed_watch import IS_BEHIND
+from oms.venue.node.serving.feed_watch import IS_BEHIND
 from tests.support.node_parts import ADMIN_SESSION, login
 from tests.unit.node.test_login_requests import KEY, KeyedReader, set_key
 

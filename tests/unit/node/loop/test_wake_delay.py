@@ -1,6 +1,6 @@
 """A leader's loop wakes for its CPU watch, and reports the result in its status."""
 
-from oms.node.cpu_watch import PERIOD_NS, SAMPLES, CpuWatch
+from oms.venue.node.monitors.cpu_watch import PERIOD_NS, SAMPLES, CpuWatch
 
 LATE_NS = 30_000_000
 

@@ -5,7 +5,7 @@ import pytest
 
 from oms.client import OrderRejected
 from oms.errors import InvalidArgument
-from oms.gateways.api.routes import ROUTES
+from oms.gateways.api.handlers.routes import ROUTES
 from oms.gateways.dialects.alpaca.dialect import ALPACA
 from oms.gateways.dialects.binance.dialect import BINANCE
 from oms.gateways.testvenue.api_faults import request_kind

@@ -1,0 +1,1 @@
+"""Authenticates the users of the API, and limits their requests."""

@@ -1,0 +1,1 @@
+"""Checks orders and their changes, and translates them to commands."""

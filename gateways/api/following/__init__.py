@@ -1,0 +1,1 @@
+"""Follows the topics of accounts and instruments, and keeps their recent state."""

@@ -1,0 +1,1 @@
+"""The orders and trades of an account, as this gateway keeps them."""

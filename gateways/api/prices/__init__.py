@@ -1,0 +1,1 @@
+"""Computes bars, closing prices, holdings and profits from trades."""

@@ -1,0 +1,1 @@
+"""Finds and describes orders and accounts, without changing them."""

@@ -1,0 +1,1 @@
+"""Reads from the reporting database what the gateway's memory and the nodes lack."""

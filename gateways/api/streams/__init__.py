@@ -1,0 +1,1 @@
+"""Delivers the messages of subscribed channels to a client of any protocol."""

@@ -1,0 +1,1 @@
+"""Judges a venue's health from the status of its processes."""

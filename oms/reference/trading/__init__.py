@@ -1,0 +1,1 @@
+"""The reference engine's counterpart of `oms/_core/trading`: matching."""

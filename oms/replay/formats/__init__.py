@@ -1,0 +1,1 @@
+"""Converts each format of recorded market data to messages."""

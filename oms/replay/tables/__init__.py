@@ -1,0 +1,1 @@
+"""Reads CSV files, Arrow files and DataFrames as tables with named columns."""

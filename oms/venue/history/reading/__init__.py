@@ -1,0 +1,1 @@
+"""Reads the reporting database for reports, statements and audit trails."""

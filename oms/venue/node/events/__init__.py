@@ -1,0 +1,1 @@
+"""The node's event log: its files, its indexes and its archived days."""

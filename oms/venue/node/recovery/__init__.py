@@ -1,0 +1,1 @@
+"""Writes snapshots, and restores the engine from a snapshot and the log."""

@@ -1,0 +1,1 @@
+"""Answers the requests that reach the node's ROUTER socket: reads, replays and transfers."""

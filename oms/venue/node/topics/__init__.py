@@ -1,0 +1,1 @@
+"""Publishes the topics of accounts and instruments to subscribers."""
