@@ -2,7 +2,7 @@
 
 Each is a strict xfail that accepts the broken promise alone: it turns red if the library is mended,
 and if it fails for another reason. That ours keeps these promises is shown by the tests of the same
-names, `test_finding_NN_...` in tests/unit/replication, and by the simulation. (As shipped it also
+names, `test_finding_NN_...` in tests/unit/venue/replication, and by the simulation. (As shipped it also
 listens on every address of the machine; here it does not.)
 """
 

@@ -11,8 +11,8 @@ from oms.cli.main import app
 from oms.config.fix import FixConfig, FixSessionConfig
 from oms.local.venue import LocalVenue
 from tests.support.fix_client import FixClient
+from tests.unit.gateways.fix.test_fix_mifid import COMPLETE, SHORT
 from tests.unit.gateways.fix_twins import fields_of
-from tests.unit.gateways.test_fix_mifid import COMPLETE, SHORT
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(120)]
 

@@ -5,9 +5,9 @@ import asyncio
 import pytest
 
 from tests.support.browser import DRIVER, browser
+from tests.unit.gateways.http.test_http_day_limits import TRIP_TEXT, limit_account
+from tests.unit.gateways.http.test_http_links import take
 from tests.unit.gateways.served_api import order, play
-from tests.unit.gateways.test_http_day_limits import TRIP_TEXT, limit_account
-from tests.unit.gateways.test_http_links import take
 
 pytestmark = [
     pytest.mark.integration,

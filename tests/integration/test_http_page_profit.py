@@ -13,10 +13,10 @@ from oms.grpc import quorate_pb2 as pb
 from oms.runtime.process_log import Log
 from tests.support.browser import DRIVER, browser
 from tests.support.console import USER, with_console
-from tests.unit.gateways.test_alpaca import ask
-from tests.unit.gateways.test_binance import give_key
+from tests.unit.gateways.dialects.alpaca.test_alpaca import ask
+from tests.unit.gateways.dialects.binance.test_binance import give_key
+from tests.unit.gateways.grpc.served_grpc import ServedGrpc
 from tests.unit.gateways.traded_market import write_database
-from tests.unit.grpc.served_grpc import ServedGrpc
 
 pytestmark = [
     pytest.mark.integration,

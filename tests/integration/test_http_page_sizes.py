@@ -9,8 +9,8 @@ from importlib.resources import files
 import pytest
 
 from tests.support.browser import DRIVER, browser
+from tests.unit.gateways.http.test_http_links import bracket
 from tests.unit.gateways.served_api import order, play
-from tests.unit.gateways.test_http_links import bracket
 
 axe = pytest.importorskip("axe_core_python")
 

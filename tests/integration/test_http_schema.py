@@ -12,9 +12,9 @@ from oms.gateways.api import venue
 from oms.gateways.api.stored import past_days
 from tests.support.seeds import seed_of_this_run
 from tests.unit.gateways.administered_api import play_administered
+from tests.unit.gateways.http.test_http_links import bracket
 from tests.unit.gateways.reporting import Reporting
 from tests.unit.gateways.served_api import order, play
-from tests.unit.gateways.test_http_links import bracket
 
 TOOL = shutil.which("schemathesis", path=str(Path(sys.executable).parent))
 CHECKS = (

@@ -1,6 +1,6 @@
 """An order that kills every node that applies it, on real processes, up to the way out.
 
-Every day tests/unit/node/test_poison.py has the same in one process.
+Every day tests/unit/venue/node/recovery/test_poison.py has the same in one process.
 """
 
 import re

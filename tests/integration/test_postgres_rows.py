@@ -41,7 +41,7 @@ from tests.support.exported import (
 from tests.support.page_examples import DOCS
 from tests.support.postgres import query
 from tests.support.seeds import seed_of_this_run
-from tests.unit.history.days_by_hand import BUY, MEMBERS, SELL, DaysByHand
+from tests.unit.venue.history.days_by_hand import BUY, MEMBERS, SELL, DaysByHand
 
 pytestmark = pytest.mark.integration
 GOLDEN = Path(__file__).parents[1] / "golden"

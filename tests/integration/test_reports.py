@@ -21,7 +21,7 @@ from tests.support.admin_verbs import admin
 from tests.support.http_client import fetch
 from tests.support.seeds import seed_of_this_run
 from tests.support.shared_venue import SAMPLE
-from tests.unit.history import days_by_hand
+from tests.unit.venue.history import days_by_hand
 
 KILLS = 6
 MOMENT_S = 0.5  # at most, until the next one dies or comes back

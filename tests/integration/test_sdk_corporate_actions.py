@@ -6,9 +6,9 @@ import subprocess
 import pytest
 
 from tests.integration.test_sdks import python_with
+from tests.unit.gateways.dialects.alpaca.test_alpaca_account import fill, without_shares
+from tests.unit.gateways.dialects.binance.test_binance import KEY_ID, USER_ID, give_key
 from tests.unit.gateways.served_api import play, secret_of
-from tests.unit.gateways.test_alpaca_account import fill, without_shares
-from tests.unit.gateways.test_binance import KEY_ID, USER_ID, give_key
 from tests.unit.gateways.test_short_collateral import with_10_000
 
 pytestmark = [pytest.mark.integration, pytest.mark.slow, pytest.mark.timeout(900)]

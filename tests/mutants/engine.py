@@ -23,7 +23,7 @@ HUNT_SECONDS: Final = 1_200
 HUNTER: Final = "tests.mutants.hunt_engine"
 PYTEST_OPTIONS: Final = ("-k", "not reference")
 UNIT_TESTS: Final = (
-    "tests/unit/core",
+    "tests/unit/_core",
     "tests/properties/test_bounds.py",
     "tests/properties/test_extremes.py",
     "tests/properties/test_expiry_bounds.py",

@@ -303,7 +303,7 @@ LOG_FAULTS: Final = [
         "bit taken for a tear", "a bit that changed in the last record is a torn write",
         [(journal_recovery, "has_wrong_bit", nothing)],
         # Rare: a bit has to change in the last thing a node wrote, after its power went.
-        test="tests/unit/replication/test_wrong_bit.py",
+        test="tests/unit/venue/replication/test_wrong_bit.py",
     ),
     LogFault(
         "names not synced", "a new segment's name is not synced",
@@ -314,7 +314,7 @@ LOG_FAULTS: Final = [
         "early confirmation", "a follower confirms before its sync",
         [(RaftRules, "_on_append", confirm_early)],
         kinds=("short majority", "power cut", "slow disk"),
-        test="tests/unit/replication/test_findings.py::"
+        test="tests/unit/venue/replication/test_findings.py::"
         "test_finding_05_reply_for_a_term_that_ended_before_the_sync_is_not_sent",
     ),
     LogFault(
@@ -333,7 +333,7 @@ LOG_FAULTS: Final = [
     LogFault(
         "library counts", "the library's commit rule counts a leader that has not synced",
         [(RaftCore, "_SyncObj__getCurrentLogIndex", lambda core: core._journal.last_index)],
-        test="tests/unit/replication/test_any_majority.py",
+        test="tests/unit/venue/replication/test_any_majority.py",
     ),
     LogFault(
         "sync covers too much", "a sync counts for records that were written while it ran",
@@ -354,14 +354,14 @@ LOG_FAULTS: Final = [
         "older term counted", "an entry of an older term is committed by counting",
         [(RaftCore, "_count", count_any_term)],
         # Rare: one node has to lead twice with another in between, while its entries are under way.
-        test="tests/unit/replication/test_findings.py::"
+        test="tests/unit/venue/replication/test_findings.py::"
              "test_an_entry_of_an_older_term_is_not_committed_by_counting",
     ),
     LogFault(
         "old reply counted", "a confirmation of an older term counts",
         [(RaftRules, "_on_append_reply", count_old_reply)],
         # Rare: one node has to lead twice with another in between, a confirmation under way.
-        test="tests/unit/replication/test_findings.py::"
+        test="tests/unit/venue/replication/test_findings.py::"
              "test_finding_05_reply_of_another_term_is_not_counted",
     ),
     LogFault(
@@ -387,19 +387,19 @@ LOG_FAULTS: Final = [
         [(DiskJournal, "getVotedForNodeId", nothing)],
         # Rare: a second vote in a term needs pre-votes first, and a voter that has restarted
         # answers these with its term.
-        test="tests/unit/replication/test_journal_base.py::test_a_log_goes_on_behind_its_base",
+        test="tests/unit/venue/replication/test_journal_base.py::test_a_log_goes_on_behind_its_base",
     ),
     LogFault(
         "second vote", "two votes in one term",
         [(RaftCore, "_library_vote", vote_again)],
-        test="tests/unit/replication/test_findings.py::"
+        test="tests/unit/venue/replication/test_findings.py::"
         "test_a_node_votes_for_only_one_candidate_in_a_term",
     ),
     LogFault(
         "vote for shorter", "a vote for a log that lacks entries",
         [(RaftCore, "_library_vote", vote_for_shorter)],
         # Rare: a shorter log is refused at the pre-vote, before it can ask for a vote.
-        test="tests/unit/replication/test_findings.py::"
+        test="tests/unit/venue/replication/test_findings.py::"
              "test_a_vote_is_given_to_no_log_that_lacks_entries",
     ),
     LogFault(
@@ -420,7 +420,7 @@ LOG_FAULTS: Final = [
         "outputs not synced", "a snapshot does not sync the outputs it relies on",
         [(EventFile, "sync", nothing)],
         # Rare: every good copy of a day's outputs has to be lost.
-        test="tests/unit/node/test_snapshots.py::"
+        test="tests/unit/venue/node/recovery/test_snapshots.py::"
              "test_outputs_are_on_disk_before_the_snapshot_that_relies_on_them",
     ),
     LogFault(
@@ -442,7 +442,7 @@ LOG_FAULTS: Final = [
     LogFault(
         "events as they come", "a gateway hands events on as they arrive",
         [(EventOrder, "offer", hand_on_at_once)],
-        test="tests/unit/link/test_events.py::test_every_event_comes_once_and_in_order",
+        test="tests/unit/venue/link/test_events.py::test_every_event_comes_once_and_in_order",
     ),
     LogFault(
         "replay published", "a node publishes while it replays, and numbers are not looked at",
@@ -452,7 +452,7 @@ LOG_FAULTS: Final = [
     LogFault(
         "read unproven", "a linearizable read is answered by a leader that may be deposed",
         [(Reads, "take", read_unproven)],
-        test="tests/unit/node/test_reads.py",
+        test="tests/unit/venue/node/serving/test_reads.py",
     ),
     LogFault(
         "seam", "what came while a replay was fetched is left out",

@@ -19,7 +19,7 @@ FIRST_NUMBER: Final = 1_001  # The engine's faults have lower numbers, so one bu
 HUNT_SECONDS: Final = 600
 
 # Each fault, and the tests that must catch it.
-_RAFT: Final = "tests/unit/replication/test_steady_state.py"
+_RAFT: Final = "tests/unit/venue/replication/test_steady_state.py"
 _STEADY: Final = "log_steady.pxi"
 # fmt: off
 HUNTS: Final = [

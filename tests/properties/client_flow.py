@@ -31,7 +31,7 @@ from oms.messages.order import Orders, OrderState
 from oms.messages.records import RULES_KNOWN
 from oms.messages.terms import asked_by
 from tests.support.older_rules import begin_with_rules
-from tests.unit.history.days_by_hand import BUY, MEMBERS, SELL, DaysByHand, ns
+from tests.unit.venue.history.days_by_hand import BUY, MEMBERS, SELL, DaysByHand, ns
 
 STYLES = (
     "plain", "post-only", "sliding", "GTC", "GTD", "GTT", "stop", "stop-limit", "GTC stop",

@@ -24,8 +24,7 @@ from oms.wire.fix import encode, parse
 from oms.wire.fix_values import is_decimal
 from tests.support.link_venue import NOW_NS, LinkVenue
 from tests.support.seeds import seed_of_this_run
-from tests.unit.gateways.fix_line import VENUE
-from tests.unit.gateways.test_fix_mangled import (
+from tests.unit.gateways.fix.test_fix_mangled import (
     BODIES,
     LONG_SECRET,
     TIME,
@@ -33,6 +32,7 @@ from tests.unit.gateways.test_fix_mangled import (
     logon,
     mangle,
 )
+from tests.unit.gateways.fix_line import VENUE
 
 CONVERSATION = 60  # messages at most, then another client begins
 SCALE = 4  # of prices in the test's venue; quantities are whole

@@ -24,8 +24,8 @@ from oms.messages.event_records import unpack_events
 from oms.messages.packing import pack_batch
 from tests.properties.naive_ledger import NaiveLedger
 from tests.support.seeds import seed_of_this_run
-from tests.unit.core.test_acts import OWNER, TRADER, Both
-from tests.unit.core.venue import START_NS
+from tests.unit._core.test_acts import OWNER, TRADER, Both
+from tests.unit._core.venue import START_NS
 
 WIDE = 10**15
 CASH = 10**12

@@ -10,8 +10,8 @@ from oms.messages import commands as c
 from oms.messages.enums import DayLimit, DaySetting, EventKind, OrdType, Phase, Side, TimeInForce
 from oms.messages.rule_versions import RULES_CORPORATE_ACTIONS
 from tests.support.seeds import seed_of_this_run
-from tests.unit.core.test_acts import FOREIGN, OWN, TRADER, Both
-from tests.unit.core.venue import START_NS
+from tests.unit._core.test_acts import FOREIGN, OWN, TRADER, Both
+from tests.unit._core.venue import START_NS
 
 WIDE = 10**15
 

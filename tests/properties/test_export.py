@@ -25,8 +25,8 @@ from tests.properties.generator import Generator
 from tests.properties.steps import pack
 from tests.support import lab_program
 from tests.support.seeds import seed_of_this_run
-from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
 from tests.unit.lab.strategy_days import lobster_file, random_flow
+from tests.unit.venue.history.days_by_hand import BUY, SELL, DaysByHand
 
 NAMES = ("fills", "trades", "orders")
 ALL_DAYS = ("--to", "2999-12-31")

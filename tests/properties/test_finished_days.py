@@ -20,7 +20,7 @@ from oms.venue.history.writing.following import open_projector, open_store
 from tests.properties.client_flow import ClientFlow
 from tests.properties.test_history_gaps import update
 from tests.support.seeds import seed_of_this_run
-from tests.unit.history.test_older_rows import CLUSTER_ID, as_release_39
+from tests.unit.venue.history.writing.test_older_rows import CLUSTER_ID, as_release_39
 
 DAYS, ROUNDS, REQUESTS = 4, 3, 25
 ISINS = (b"DE0007164600", b"US0378331005", b"")

@@ -20,7 +20,7 @@ from oms.venue.history.writing.order_rows import e4
 from tests.properties.generator import Generator
 from tests.properties.steps import pack
 from tests.support.seeds import seed_of_this_run
-from tests.unit.history.days_by_hand import DaysByHand, told
+from tests.unit.venue.history.days_by_hand import DaysByHand, told
 
 ENTRIES = 700
 TRIES = 4

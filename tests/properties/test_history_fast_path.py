@@ -25,7 +25,7 @@ from tests.properties.client_flow import ClientFlow
 from tests.properties.generator import Generator
 from tests.properties.test_history import random_log
 from tests.support.seeds import seed_of_this_run
-from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
+from tests.unit.venue.history.days_by_hand import BUY, SELL, DaysByHand
 
 NOW_NS = 1_772_461_800_000_000_000
 ENTRIES = 600

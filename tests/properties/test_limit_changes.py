@@ -13,8 +13,8 @@ from oms.messages import commands as c
 from oms.messages.enums import OrdType, Phase, Side, TimeInForce
 from tests.properties import risk
 from tests.support.seeds import seed_of_this_run
-from tests.unit.core.test_acts import ADMIN, FOREIGN, OFFICER, OWN, TRADER, Both
-from tests.unit.core.venue import FREE
+from tests.unit._core.test_acts import ADMIN, FOREIGN, OFFICER, OWN, TRADER, Both
+from tests.unit._core.venue import FREE
 
 
 def change_limit(rng, both):

@@ -15,7 +15,7 @@ from oms.messages.enums import EventKind, NameOption, Phase, TimeInForce
 from oms.messages.reasons import RejectReason
 from tests.properties.compare import engine_factory
 from tests.scenarios import world
-from tests.unit.core.test_ids_of_days import ADMIN, ALICE, BID, CORE, REFERENCE, Venue
+from tests.unit._core.test_ids_of_days import ADMIN, ALICE, BID, CORE, REFERENCE, Venue
 
 DAYS, REQUESTS_PER_DAY = 5, 80
 CANCEL = c.CancelOrder(0, 0, 0, 0, 0, 0, 0)

@@ -1,6 +1,6 @@
 """A node's loop with everything around it: fake sockets, a clock that the test moves, a memory log.
 
-Used by tests/unit/node/loop.
+Used by tests/unit/venue/node/loop.
 """
 
 from pathlib import Path

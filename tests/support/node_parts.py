@@ -1,6 +1,6 @@
 """Stand-ins for what surrounds a part of the node: sockets, the log, event records, an engine.
 
-Used by tests/unit/node. A fake socket is a pair of lists; the memory log commits at once, or
+Used by tests/unit/venue/node. A fake socket is a pair of lists; the memory log commits at once, or
 holds back on request; the engine is the real reference engine with a small genesis.
 """
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from oms.gateways.fix.texts import CURRENT
 from oms.gateways.fix.texts_before_rules_9 import BEFORE_RULES_9
-from tests.unit.gateways.test_fix_wording import texts_of
+from tests.unit.gateways.fix.test_fix_wording import texts_of
 from tests.unit.messages.test_enums import LISTS
 
 GOLDEN = Path(__file__).parents[1] / "golden"

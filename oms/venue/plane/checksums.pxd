@@ -1,6 +1,6 @@
 """CRC-32 and the chain hash of the journal for short inputs, without the cost of a library call.
 
-tests/unit/replication/test_compiled_records.py compares them with `zlib` and `hashlib`.
+tests/unit/venue/replication/test_compiled_records.py compares them with `zlib` and `hashlib`.
 """
 
 from libc.stdint cimport uint8_t, uint32_t, uint64_t

@@ -6,7 +6,7 @@
 # steady state and is then decoded and decided by the general rules.
 #
 # The steady state must behave exactly like the general rules: the same writes, syncs and messages,
-# in the same order. tests/unit/replication/test_steady_equivalence.py compares the two.
+# in the same order. tests/unit/venue/replication/test_steady_equivalence.py compares the two.
 
 cimport cython
 from libc.stdint cimport int64_t

@@ -1,7 +1,7 @@
 # Packs a log entry. Orders, replaces and cancels are packed here, with or without client order IDs.
 #
 # This is a special case of oms/messages/packing.py, which packs each other command of the batch.
-# tests/unit/node/test_compiled_packing.py compares the two.
+# tests/unit/venue/node/test_compiled_packing.py compares the two.
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize
 from libc.stdint cimport int64_t, uint8_t

@@ -8,9 +8,9 @@ from oms.messages.rule_versions import RULES_BUSTED_STATUS
 from tests.support.fix_trader import FixTrader, order
 from tests.support.older_rules import begin_with_rules
 from tests.unit.check.recorded_days import kept_log
+from tests.unit.gateways.fix.test_fix_lists import administer
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.served_venue import play
-from tests.unit.gateways.test_fix_lists import administer
 
 CANCEL_TAGS = {b"11", b"38", b"54", b"55", b"60"}
 

@@ -13,9 +13,9 @@ from oms.messages import admin_commands as ac
 from tests.support.fix_trader import FixTrader, order
 from tests.unit.check.recorded_days import found, kept_log
 from tests.unit.check.test_fix_histories import changed, told_otherwise
+from tests.unit.gateways.fix.test_fix_absence import COMPLETE, Desk
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.served_venue import play
-from tests.unit.gateways.test_fix_absence import COMPLETE, Desk
 
 
 @pytest.fixture(autouse=True)

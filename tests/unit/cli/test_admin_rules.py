@@ -16,7 +16,7 @@ from oms.venue.node import rule_floor
 from tests.support.older_rules import begin_with_rules
 from tests.unit.admin import test_session
 from tests.unit.admin.test_session import FakeVenue
-from tests.unit.local.test_health import status
+from tests.unit.local.health.test_health import status
 
 NEW = Release("1.0.0", 99)
 ONLY_SERVED = f"only supports versions up to {RULES_SERVED}"

@@ -4,7 +4,7 @@ import pytest
 from typer.testing import CliRunner
 
 from oms.cli.main import app
-from tests.unit.history.days_by_hand import BUY, SELL, DaysByHand
+from tests.unit.venue.history.days_by_hand import BUY, SELL, DaysByHand
 
 
 @pytest.fixture

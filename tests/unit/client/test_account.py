@@ -12,7 +12,7 @@ from oms.messages.enums import Entitlement
 from oms.wire.open_orders import packet
 from tests.support.ouch_desk import RawClient, quoted_market
 from tests.unit.client.session_rig import Rig
-from tests.unit.gateways.ouch_session import checked, close_of, directory, logged_in, login
+from tests.unit.gateways.binary.ouch_session import checked, close_of, directory, logged_in, login
 
 
 def test_it_follows_fills_holds_a_bust_a_split_and_a_new_day():

@@ -18,8 +18,8 @@ from oms.runtime.process_log import Log
 from oms.venue.metrics.sheet import Sheet
 from tests.support.certificates import certificate_in, make_certificate
 from tests.unit.gateways import served_api
+from tests.unit.gateways.grpc import served_grpc
 from tests.unit.gateways.test_tls_handshakes import wait_closed
-from tests.unit.grpc import served_grpc
 
 BROWSER_CONNECTIONS = 7
 

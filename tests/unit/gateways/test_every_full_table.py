@@ -25,8 +25,8 @@ from oms.wire.appendage import Tag, numbers_of
 from tests.support import link_venue, ouch_desk
 from tests.unit.admin.test_raising_capacities import market
 from tests.unit.gateways import served_api
-from tests.unit.gateways.fix_requests import play_requests
-from tests.unit.gateways.test_ouch_fields import having
+from tests.unit.gateways.binary.test_ouch_fields import having
+from tests.unit.gateways.fix.fix_requests import play_requests
 
 
 class Case(NamedTuple):

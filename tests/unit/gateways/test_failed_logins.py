@@ -7,9 +7,9 @@ from collections import Counter
 import pytest
 
 from tests.unit.gateways import served_api, served_venue
+from tests.unit.gateways.dialects.binance.test_binance import KEY_ID, ask, give_key
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.lines import OUCH, LetIn
-from tests.unit.gateways.test_binance import KEY_ID, ask, give_key
 
 SECOND = 1_000_000_000
 BINANCE, ALPACA = "/binance/api/v3/account?signature=hush", "/alpaca/v2/account"

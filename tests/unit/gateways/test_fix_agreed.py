@@ -11,11 +11,11 @@ from oms.config.fix_file import read_fix_settings
 from oms.gateways.fix.logon import Shared
 from oms.gateways.fix.session import Session
 from oms.messages.enums import SessionSetting
+from tests.unit.gateways.fix.test_fix_orders import answer, check, logged_on
 from tests.unit.gateways.fix_agreement import agree
 from tests.unit.gateways.fix_line import FIX, VENUE, FixLine
 from tests.unit.gateways.lines import Spoken
 from tests.unit.gateways.served_venue import ServedVenue, play
-from tests.unit.gateways.test_fix_orders import answer, check, logged_on
 
 FILE = """
 [fields]

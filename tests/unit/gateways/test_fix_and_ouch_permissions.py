@@ -15,12 +15,12 @@ from oms.messages.enums import Entitlement, SessionOption
 from oms.messages.link import GetAccount
 from oms.wire import soupbin
 from tests.unit.gateways import credentials as c
+from tests.unit.gateways.fix.test_fix_absence import COMPLETE, RESET, Desk
+from tests.unit.gateways.fix.test_fix_lists import Trader
+from tests.unit.gateways.fix.test_fix_orders import logged_on
 from tests.unit.gateways.fix_line import FIX, FixLine
 from tests.unit.gateways.lines import OUCH
 from tests.unit.gateways.served_venue import ServedVenue, play
-from tests.unit.gateways.test_fix_absence import COMPLETE, RESET, Desk
-from tests.unit.gateways.test_fix_lists import Trader
-from tests.unit.gateways.test_fix_orders import logged_on
 
 A1, A2 = 1, 2
 PRICE, QTY = "87.65", 7777  # No timestamp contains the price.

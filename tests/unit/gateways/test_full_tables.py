@@ -17,8 +17,8 @@ from tests.support import link_venue
 from tests.support.older_rules import begin_with_rules
 from tests.unit.gateways import served_api, served_venue
 from tests.unit.gateways.administered_api import play_administered
+from tests.unit.gateways.fix.test_fix_orders import logged_on
 from tests.unit.gateways.fix_line import FIX
-from tests.unit.gateways.test_fix_orders import logged_on
 
 REMEDY = "ask the operator to run `oms admin capacity --positions NUMBER`"
 TEXT = f"the table of positions is full (maximum 1); {REMEDY}"

@@ -3,12 +3,14 @@
 from oms.messages import admin_commands as ac
 from oms.messages.commands import Login
 from oms.messages.enums import Phase
-from tests.unit.gateways import served_venue, test_alpaca, test_binance
+from tests.unit.gateways import served_venue
+from tests.unit.gateways.dialects.alpaca import test_alpaca
+from tests.unit.gateways.dialects.binance import test_binance
+from tests.unit.gateways.fix.test_fix_orders import answer, check, logged_on
+from tests.unit.gateways.fix.test_fix_terms import ask
 from tests.unit.gateways.fix_line import FIX
+from tests.unit.gateways.http.test_http_stream import subscribe, until
 from tests.unit.gateways.served_api import ServedApi, order, play
-from tests.unit.gateways.test_fix_orders import answer, check, logged_on
-from tests.unit.gateways.test_fix_terms import ask
-from tests.unit.gateways.test_http_stream import subscribe, until
 
 OAK, A1 = 1, 1
 

@@ -41,14 +41,15 @@ from oms.venue.history.store import FILE, Store
 from oms.venue.history.writing.following import follow, open_projector
 from tests.support.link_venue import CLUSTER_ID
 from tests.unit.gateways import permission_table as table
-from tests.unit.gateways import test_alpaca, test_binance
 from tests.unit.gateways.administered_api import RATES
+from tests.unit.gateways.dialects.alpaca import test_alpaca
+from tests.unit.gateways.dialects.binance import test_binance
+from tests.unit.gateways.dialects.binance.test_binance import KEY_ID, USER_ID, give_key
+from tests.unit.gateways.dialects.binance.test_binance_stream import connect, until
+from tests.unit.gateways.dialects.binance.test_binance_trading_methods import hooks_in
+from tests.unit.gateways.grpc import served_grpc
 from tests.unit.gateways.readers import A2, as_owner
 from tests.unit.gateways.served_api import play, secret_of
-from tests.unit.gateways.test_binance import KEY_ID, USER_ID, give_key
-from tests.unit.gateways.test_binance_stream import connect, until
-from tests.unit.gateways.test_binance_trading_methods import hooks_in
-from tests.unit.grpc import served_grpc
 
 RIGHTS = ("ENTER", "CANCEL", "READ", "DROP_COPY")
 SETS = [set(one) for size in range(5) for one in itertools.combinations(RIGHTS, size)]

@@ -12,7 +12,7 @@ from oms.runtime.process_log import Log
 from oms.venue.metrics import server as metrics_server
 from tests.support.link_venue import NODES
 from tests.unit.gateways import served_api
-from tests.unit.grpc import served_grpc
+from tests.unit.gateways.grpc import served_grpc
 
 PROBES = (
     b"GET /readyz HTTP/1.0\r\n\r\n",

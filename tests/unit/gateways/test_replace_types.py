@@ -3,11 +3,11 @@
 import pytest
 
 from tests.unit.gateways import served_api, served_venue
+from tests.unit.gateways.fix.test_fix_orders import answer, check, logged_on
+from tests.unit.gateways.fix.test_fix_terms import ask, said
+from tests.unit.gateways.fix.test_fix_wording import reports
 from tests.unit.gateways.fix_line import FIX
 from tests.unit.gateways.served_api import order
-from tests.unit.gateways.test_fix_orders import answer, check, logged_on
-from tests.unit.gateways.test_fix_terms import ask, said
-from tests.unit.gateways.test_fix_wording import reports
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,7 @@ from oms.messages.commands import NewOrder
 from oms.messages.passwords import hash_password
 from oms.wire import ouch, soupbin
 from oms.wire import ouch_messages as m
-from tests.unit.gateways.ouch_session import (
+from tests.unit.gateways.binary.ouch_session import (
     DATE,
     LOGIN_NS,
     NAME,

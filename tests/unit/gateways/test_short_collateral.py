@@ -10,12 +10,12 @@ from msgspec.structs import astuple
 from oms.admin.limits_and_fees import set_collateral
 from oms.gateways.http.hooks import NO_HTTP_HOOKS
 from oms.messages import admin_commands as ac
-from tests.unit.gateways import binance_client as binance
 from tests.unit.gateways.administered_api import play_administered
-from tests.unit.gateways.alpaca_trader import ACCOUNT_ID, column, values
+from tests.unit.gateways.dialects.alpaca.alpaca_trader import ACCOUNT_ID, column, values
+from tests.unit.gateways.dialects.alpaca.test_alpaca_account import ELM, OAK, fill, without_shares
+from tests.unit.gateways.dialects.binance import binance_client as binance
+from tests.unit.gateways.dialects.binance.test_binance_trading_methods import hooks_in
 from tests.unit.gateways.served_api import order, play
-from tests.unit.gateways.test_alpaca_account import ELM, OAK, fill, without_shares
-from tests.unit.gateways.test_binance_trading_methods import hooks_in
 
 POWERS = "buying_power regt_buying_power effective_buying_power non_marginable_buying_power"
 

@@ -20,8 +20,8 @@ from tests.support.certificates import certificate_in, make_certificate
 from tests.support.tls_streams import disconnect
 from tests.unit.gateways import served_api, served_venue
 from tests.unit.gateways.credentials import U1, set_password
+from tests.unit.gateways.grpc import served_grpc
 from tests.unit.gateways.lines import OUCH, OuchLine
-from tests.unit.grpc import served_grpc
 
 LIMIT = 3
 needs_tcp_info = pytest.mark.skipif(sys.platform != "linux", reason="it requires Linux")

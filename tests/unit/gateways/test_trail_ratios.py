@@ -15,10 +15,10 @@ from oms.wire import ouch
 from oms.wire import ouch_messages as m
 from oms.wire.appendage import Option, Tag, build_appendage
 from tests.unit.gateways import served_api, served_venue
+from tests.unit.gateways.fix.test_fix_copies import by_ouch, reader_and_trader
+from tests.unit.gateways.fix.test_fix_orders import answer, check, logged_on
+from tests.unit.gateways.fix.test_fix_terms import ask
 from tests.unit.gateways.fix_line import FIX
-from tests.unit.gateways.test_fix_copies import by_ouch, reader_and_trader
-from tests.unit.gateways.test_fix_orders import answer, check, logged_on
-from tests.unit.gateways.test_fix_terms import ask
 
 RATIO = TRAIL_RATIO_BASE + 12_345
 RATIO_AS_PRICE = "400001.2345"

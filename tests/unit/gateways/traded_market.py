@@ -20,9 +20,9 @@ from oms.messages.event_records import unpack_auction, unpack_event
 from oms.venue.history.store import FILE, Store
 from oms.venue.history.writing.following import follow, open_projector
 from tests.support.link_venue import CLUSTER_ID
+from tests.unit.gateways.dialects.binance.test_binance import KEY_ID, USER_ID
 from tests.unit.gateways.readers import as_owner
 from tests.unit.gateways.served_api import ServedApi
-from tests.unit.gateways.test_binance import KEY_ID, USER_ID
 
 INSTRUMENTS = {"OAK": 1, "ELM": 2, "ASH": 3}  # ASH is listed by `list_instrument`.
 SECOND_NS = 10**9

@@ -19,8 +19,8 @@ from oms.lab import Market
 from oms.lab.gym import MarketMakingEnv
 from oms.messages import admin_commands as ac
 from oms.messages.packing import pack_batch
-from tests.unit.core.test_embedded import Pair
-from tests.unit.core.venue import BUYER, NEVER
+from tests.unit._core.test_embedded import Pair
+from tests.unit._core.venue import BUYER, NEVER
 from tests.unit.lab.strategy_days import at_random
 
 MIB = 1 << 20

@@ -25,8 +25,14 @@ from oms.wire.outbound import encode_packet
 from tests.properties.client_flow import ClientFlow
 from tests.properties.test_history_fast_path import compare
 from tests.support.link_venue import NOW_NS
-from tests.unit.gateways.test_fix_plain import ACCOUNT, SESSION, SHARED, NothingIsPlain, outbound
-from tests.unit.node.test_compiled_packing import ORDER
+from tests.unit.gateways.fix.test_fix_plain import (
+    ACCOUNT,
+    SESSION,
+    SHARED,
+    NothingIsPlain,
+    outbound,
+)
+from tests.unit.venue.node.test_compiled_packing import ORDER
 
 pytestmark = pytest.mark.parametrize("term", TERMS, ids=lambda term: term.name)
 

@@ -14,7 +14,7 @@ from pyarrow import parquet
 from oms.config import SettingsError
 from oms.replay.recording import read
 from tests.unit.replay.recordings import LINES, RESULT, result, written
-from tests.unit.replay.test_frames import LEVELS, ORDERS, TRADES
+from tests.unit.replay.tables.test_frames import LEVELS, ORDERS, TRADES
 
 COLUMNS = {
     "path": LEVELS | {"size": [5.0, 777.0, 1.0]},

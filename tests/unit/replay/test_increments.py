@@ -14,7 +14,7 @@ from oms.replay.recording import in_common_units, read
 from oms.replay.rescaling import FAR_ORDERS
 from oms.replay.scaling import stated_increments
 from oms.replay.units import Units
-from tests.unit.replay.level_data import SNAPSHOT, START_US, books_of, mbp_dbn, tardis, told
+from tests.unit.replay.formats.level_data import SNAPSHOT, START_US, books_of, mbp_dbn, tardis, told
 from tests.unit.replay.recordings import itch_day, written
 
 START_NS = START_US * 1_000

@@ -13,8 +13,8 @@ from oms.replay.moments import Form, read_moments
 from oms.replay.recording import Recording, read
 from oms.replay.tables.columns import packed
 from tests.support.seeds import seed_of_this_run
+from tests.unit.replay.formats.test_databento import HEADER, as_csv, day, dbn
 from tests.unit.replay.recordings import LINES, RESULT, itch_day, result, written
-from tests.unit.replay.test_databento import HEADER, as_csv, day, dbn
 
 TEXTS = {
     "LOBSTER": LINES,

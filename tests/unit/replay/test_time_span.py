@@ -14,7 +14,7 @@ from oms.replay.lobster import MESSAGE, QUOTE
 from oms.replay.recording import Recording, read
 from oms.replay.tables import frames
 from tests.support.seeds import seed_of_this_run
-from tests.unit.replay.level_data import START_US, mbp_dbn
+from tests.unit.replay.formats.level_data import START_US, mbp_dbn
 from tests.unit.replay.recordings import written
 
 NS = 10**9

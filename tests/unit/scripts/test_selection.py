@@ -27,8 +27,8 @@ def needs(monkeypatch, capsys):
         ("tests/unit/lab/test_gym.py", "test", ""),
         ("tests/integration/test_clocks.py::test_a[b/c]", "quick", "faketime"),
         ("tests/integration/test_postgres_rows.py", "test", "initdb"),
-        ("tests/unit/metrics", "quick", "promtool"),
-        ("tests/unit/metrics tests/tshark -k alerts", "quick", "promtool"),
+        ("tests/unit/venue/metrics", "quick", "promtool"),
+        ("tests/unit/venue/metrics tests/tshark -k alerts", "quick", "promtool"),
     ],
 )
 def test_the_needs_of_a_selection(needs, arguments, extra, tools):

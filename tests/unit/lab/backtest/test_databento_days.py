@@ -15,7 +15,16 @@ from oms.replay.lobster import Kind
 from oms.replay.recording import read
 from oms.replay.tables import csv_source
 from tests.unit.lab.alarms import accepted
-from tests.unit.replay.dbn_files import DATES, DAY_S, FLAGS, at, csv_file, dbn_file, levels, order
+from tests.unit.replay.formats.dbn_files import (
+    DATES,
+    DAY_S,
+    FLAGS,
+    at,
+    csv_file,
+    dbn_file,
+    levels,
+    order,
+)
 
 GAP, SNAPSHOT = FLAGS["F_MAYBE_BAD_BOOK"], FLAGS["F_SNAPSHOT"]
 MIDNIGHT = DAY_S // 2  # in seconds after noon

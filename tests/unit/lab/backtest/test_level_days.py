@@ -8,7 +8,7 @@ from oms.cli import replay
 from oms.config import SettingsError
 from oms.lab import Market
 from oms.replay.units import Units
-from tests.unit.replay.level_data import (
+from tests.unit.replay.formats.level_data import (
     SNAPSHOT,
     lobster_pair,
     mbp_dbn,

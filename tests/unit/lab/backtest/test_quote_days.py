@@ -11,7 +11,7 @@ from oms.errors import InvalidArgument
 from oms.lab import Market, sweep
 from oms.replay.formats import databento_levels, quote_tables
 from oms.replay.formats.level_conversion import OFF_BOOK
-from tests.unit.replay import dbn_files
+from tests.unit.replay.formats import dbn_files
 
 pytestmark = pytest.mark.filterwarnings("ignore::oms.lab.BacktestWarning")
 USUAL = (99.99, 200, 100.01, 200)

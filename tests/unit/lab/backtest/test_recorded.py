@@ -17,7 +17,8 @@ from oms.messages.enums import EventKind
 from oms.messages.event_records import unpack_event
 from oms.replay import synthetic
 from oms.replay.lobster import Kind
-from tests.unit.replay import recordings, test_databento
+from tests.unit.replay import recordings
+from tests.unit.replay.formats import test_databento
 
 MESSAGES = synthetic.generate(3, 700)
 

@@ -8,7 +8,7 @@ from oms.config import SettingsError
 from oms.lab import Market
 from oms.replay import conversions
 from tests.unit.lab.small_days import BOOK, END, levels, lobster_file, until
-from tests.unit.replay import test_databento
+from tests.unit.replay.formats import test_databento
 from tests.unit.replay.recordings import itch_day, written
 
 OTHER = "34205,1,1,50,200000,1\n34205,1,2,50,202500,-1\n34250,1,3,50,205000,-1\n"

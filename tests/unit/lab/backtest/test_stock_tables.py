@@ -14,7 +14,7 @@ from oms.errors import InvalidArgument
 from oms.lab import Market
 from oms.replay.recording import read
 from oms.replay.tables import frames
-from tests.unit.replay import dbn_files
+from tests.unit.replay.formats import dbn_files
 
 pytestmark = pytest.mark.filterwarnings("ignore::oms.lab.BacktestWarning")
 NEW_YORK = "America/New_York"

@@ -7,8 +7,8 @@ from unittest.mock import Mock
 from oms.datadir.ports import free_ports
 from oms.local.health.verdict import ENDED, SILENT, advice_from_afar
 from tests.support.oms_command import oms_here
+from tests.unit.local.health.test_health_findings import cluster, look
 from tests.unit.local.site.folders import make
-from tests.unit.local.test_health_findings import cluster, look
 
 
 def health(site):

@@ -8,7 +8,7 @@ from oms.admin.requests import RequestRefused
 from oms.cli.cluster import replace
 from oms.config import SettingsError
 from oms.messages.link import Replaced
-from tests.unit.local.test_health_findings import cluster
+from tests.unit.local.health.test_health_findings import cluster
 
 CHANGE = Replaced("n3", "n4", *[""] * 6)
 
