@@ -1,8 +1,8 @@
 """Delays the packets that a test router forwards, on kernels with or without netem.
 
-The caller must be in the namespace of `oms.check.chaos.networks.Router`. Forwarded packets are routed
-through a TUN device, whose other end is this file as a child process. The router's own packets,
-such as those of a client in the calling process, are not delayed.
+The caller must be in the namespace of `oms.check.chaos.networks.Router`. Forwarded packets are
+routed through a TUN device, whose other end is this file as a child process. The router's own
+packets, such as those of a client in the calling process, are not delayed.
 """
 
 import fcntl

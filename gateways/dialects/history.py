@@ -1,8 +1,9 @@
 """Public trades and summaries of any period, for the market data of both dialects.
 
-The data comes from `gateways/api/following/trade_history.py`. Times are in nanoseconds, all bounds are
-inclusive, and busted trades are left out. Each function raises a Refusal if the start of its period
-is not available. A request for the newest rows that has no start returns the rows that exist.
+The data comes from `gateways/api/following/trade_history.py`. Times are in nanoseconds, all bounds
+are inclusive, and busted trades are left out. Each function raises a Refusal if the start of its
+period is not available. A request for the newest rows that has no start returns the rows that
+exist.
 """
 
 from decimal import Decimal

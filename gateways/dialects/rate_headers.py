@@ -1,6 +1,7 @@
 """Reports the gateway's rate limits in the headers that each service uses. Pure.
 
-The gateway has one bucket each for a user's orders, cancels and reads (`gateways/api/auth/limits.py`).
+The gateway has one bucket each for a user's orders, cancels and reads
+(`gateways/api/auth/limits.py`).
 """
 
 from collections.abc import Callable

@@ -1,8 +1,8 @@
 """Reads the requests of ZeroMQ readers, each with the key of the connection that sent it.
 
 Called by `zmq_feed.py`. libzmq checks a key only when a connection is made, so a revoked key has to
-be recognized in each request. `oms.venue.link.zmq_readable` does not provide a message's metadata; its
-header explains why `look` must follow every send.
+be recognized in each request. `oms.venue.link.zmq_readable` does not provide a message's metadata;
+its header explains why `look` must follow every send.
 """
 
 import asyncio

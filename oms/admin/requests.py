@@ -2,8 +2,8 @@
 
 Called by the local venue, `oms admin`, `oms status` and the demo's audit; one instance belongs to
 one thread. A timeout limits the wait for the connection and then the wait for the response. The
-network's own time is added to it (oms/wire/transport/deadline.py). A response is matched to its request
-by number, and a late response to an earlier request is dropped.
+network's own time is added to it (oms/wire/transport/deadline.py). A response is matched to its
+request by number, and a late response to an earlier request is dropped.
 """
 
 import os

@@ -1,4 +1,4 @@
-"""`oms chaos`: does real faults to a venue of its own (`oms.check.chaos.run`), and prints the result."""
+"""`oms chaos`: does real faults to a venue of its own, and prints the result."""
 
 import asyncio
 import json

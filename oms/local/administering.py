@@ -1,8 +1,8 @@
 """Turns administration on and off for an HTTP gateway, by creating or removing its own key.
 
 Called by `oms gateway`, `oms up`, `oms cluster init` and `LocalVenue`. Running nodes and gateways
-notice the change (oms/wire/transport/administering_keys.py). Repeating an interrupted change finishes
-it. On several hosts, the operator copies the changed files.
+notice the change (oms/wire/transport/administering_keys.py). Repeating an interrupted change
+finishes it. On several hosts, the operator copies the changed files.
 """
 
 from collections.abc import Sequence

@@ -1,8 +1,8 @@
 """Tells a process about to start on which further addresses it must listen.
 
 `main.py` calls this module for every process of a venue on several hosts. It must be quick to
-import, so it reads only the hosts from `cluster.toml`. oms/wire/transport/own_addresses.py explains the
-addresses.
+import, so it reads only the hosts from `cluster.toml`. oms/wire/transport/own_addresses.py explains
+the addresses.
 """
 
 import errno

@@ -1,4 +1,6 @@
-"""Writes the topic frames of ordinary events, with the same bytes as oms/venue/node/topics/feed_frames.py.
+"""Writes the topic frames of ordinary events.
+
+The bytes are those of oms/venue/node/topics/feed_frames.py.
 
 A node calls `ordinary_frame` for every frame that it publishes or replays. That function returns
 None for busts, auctions, phases, corporate actions, percentage trails, linked orders and text that

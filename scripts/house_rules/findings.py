@@ -18,7 +18,8 @@ MESSAGES = {
     "pure": "{folder} decides, so it never imports {name} (ARCHITECTURE.md, Pure inside): take"
     " bytes, messages and now_ns as arguments",
     "libraries": "{folder} may not import {name} (scripts/tidy.toml): it has {libraries}",
-    "pysyncobj": "the library is walled in (oms/venue/replication/README.md): use oms.venue.replication.port",
+    "pysyncobj": "the library is walled in (oms/venue/replication/README.md): use"
+    " oms.venue.replication.port",
     "pickle": "nothing is pickled here (CONTRIBUTING.md, Python): msgspec for messages, struct for"
     " records",
     "sql": "only {name} contains the reporting database's SQL (scripts/tidy.toml): call a typed"
@@ -39,8 +40,8 @@ MESSAGES = {
     "header": "no header (CONTRIBUTING.md, File structure): say what the file is for, who calls it"
     " and what it promises",
     "names": "'{name}': we say {instead}, not {word} (CONTRIBUTING.md, Names)",
-    "sockets": "sockets are made in oms/wire/transport/sockets.py, where every option is written out; a"
-    " place that needs one of its own has an [[allowed]] row in scripts/tidy.toml",
+    "sockets": "sockets are made in oms/wire/transport/sockets.py, where every option is written"
+    " out; a place that needs one of its own has an [[allowed]] row in scripts/tidy.toml",
     "own-venue": "a test takes the venue of its worker, the fixture `venue` (tests/README.md, Real"
     " processes); who cannot stands with a reason under [own_venues] in scripts/tidy.toml",
     "init": "__init__.py is empty (CONTRIBUTING.md, File structure): import from the module that"

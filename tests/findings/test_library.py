@@ -1,9 +1,9 @@
-"""What is wrong in PySyncObj 0.3.17, a test a finding (oms/venue/replication/README.md has the table).
+"""What is wrong in PySyncObj 0.3.17, a test a finding (oms/venue/replication/README.md).
 
 Each is a strict xfail that accepts the broken promise alone: it turns red if the library is mended,
 and if it fails for another reason. That ours keeps these promises is shown by the tests of the same
-names, `test_finding_NN_...` in tests/unit/venue/replication, and by the simulation. (As shipped it also
-listens on every address of the machine; here it does not.)
+names, `test_finding_NN_...` in tests/unit/venue/replication, and by the simulation. (As shipped it
+also listens on every address of the machine; here it does not.)
 """
 
 import gc

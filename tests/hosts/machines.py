@@ -2,7 +2,8 @@
 
 Used by test_machines.py. Each has its own files, a real systemd as its first process and an address
 that the others know by its name alone. The router can part a machine from all others; the name
-server can fall silent. Nothing of this machine's own network is touched (oms/check/chaos/networks.py).
+server can fall silent. Nothing of this machine's own network is touched
+(oms/check/chaos/networks.py).
 
 As on a real Debian host, a machine resolves its own name to 127.0.1.1, and has an ordinary user who
 may use sudo. The data directory is a mount point, except on the operator's machine.

@@ -1,7 +1,8 @@
 """The model's gateway: its window, what it pushes, and what an event does to it and its client.
 
-Called by `transitions.py`. The same rules as oms/venue/link/window.py and oms/venue/link/commands.py for
-one session and without the bound of a window; a test walks both side by side.
+Called by `transitions.py`. The same rules as oms/venue/link/window.py and
+oms/venue/link/commands.py for one session and without the bound of a window; a test walks both side
+by side.
 """
 
 from collections.abc import Sequence

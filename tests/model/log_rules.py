@@ -1,7 +1,7 @@
 """The model's log: what applying one copy of a command does to the session, and its event.
 
-Called by `transitions.py`. The same rules as oms/reference/state/sessions.py, for one session; a test
-plays both against each other. A step that breaks a promise raises `Broken`.
+Called by `transitions.py`. The same rules as oms/reference/state/sessions.py, for one session; a
+test plays both against each other. A step that breaks a promise raises `Broken`.
 """
 
 from tests.model.state import Broken, Copy, CopyKind, Engine, Fault, Item, Note, NoteKind, Rules

@@ -387,7 +387,8 @@ LOG_FAULTS: Final = [
         [(DiskJournal, "getVotedForNodeId", nothing)],
         # Rare: a second vote in a term needs pre-votes first, and a voter that has restarted
         # answers these with its term.
-        test="tests/unit/venue/replication/test_journal_base.py::test_a_log_goes_on_behind_its_base",
+        test="tests/unit/venue/replication/test_journal_base.py::"
+        "test_a_log_goes_on_behind_its_base",
     ),
     LogFault(
         "second vote", "two votes in one term",

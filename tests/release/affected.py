@@ -15,7 +15,8 @@ from typing import Final
 # scripts/test, which provides the tools and the environment of all tests.
 NEED_A_WHOLE_RUN: Final = (
     "oms/_core/", "oms/reference/", "oms/messages/", "oms/bounds.py",
-    "oms/venue/replication/", "oms/venue/plane/", "oms/venue/node/", "oms/wire/transport/", "oms/runtime/paced_writer.py",
+    "oms/venue/replication/", "oms/venue/plane/", "oms/venue/node/", "oms/wire/transport/",
+    "oms/runtime/paced_writer.py",
     "setup.py", "pyproject.toml", "requirements.lock", "MANIFEST.in", "scripts/setup",
     "scripts/build_cache/", "scripts/release", "scripts/requirements.py",
     "scripts/system_packages.sh", "scripts/test",

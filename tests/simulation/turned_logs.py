@@ -1,9 +1,9 @@
 """Replicated logs that a test turns itself, on the simulation's clock, network and disks.
 
-For the tests of oms.venue.replication that look at one thing closely. A node can be killed at once (its
-files stay as a killed process leaves them) and restarted; every entry handed out is kept, by node.
-A node's state is the list of what it was handed: its snapshots hold that list, and a node that
-installed one starts itself anew from it, as a real one does. What a log raises, its test sees.
+For the tests of oms.venue.replication that look at one thing closely. A node can be killed at once
+(its files stay as a killed process leaves them) and restarted; every entry handed out is kept, by
+node. A node's state is the list of what it was handed: its snapshots hold that list, and a node
+that installed one starts itself anew from it, as a real one does. What a log raises, its test sees.
 """
 
 import contextlib

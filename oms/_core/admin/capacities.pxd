@@ -1,7 +1,7 @@
 """Checks the capacities of the tables, and records the new sizes that SET_CAPACITY requests.
 
-image/rebuild.pxd applies the new sizes at the end of the log entry. oms/reference/image/growth.py has the
-rule.
+image/rebuild.pxd applies the new sizes at the end of the log entry. oms/reference/image/growth.py
+has the rule.
 """
 
 from oms._core.layout.types cimport *

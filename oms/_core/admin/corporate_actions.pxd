@@ -1,7 +1,7 @@
 """Pays a cash dividend or delists an instrument, and checks the idempotency key of a split.
 
-oms/reference/admin/corporate_actions.py has the rule. The work of a command grows with the number of
-accounts and with the instrument's orders, but not with the positions in other instruments.
+oms/reference/admin/corporate_actions.py has the rule. The work of a command grows with the number
+of accounts and with the instrument's orders, but not with the positions in other instruments.
 """
 
 from libc.string cimport memset

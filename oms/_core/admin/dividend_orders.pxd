@@ -1,7 +1,7 @@
 """Adjusts open buy orders and stop orders for a cash dividend by lowering their prices.
 
-`lower_orders` runs while the instrument still has its old prices. oms/reference/admin/dividend_orders.py
-has the rule.
+`lower_orders` runs while the instrument still has its old prices.
+oms/reference/admin/dividend_orders.py has the rule.
 """
 
 from oms._core.admin.order_list cimport Listed, put_back, restate, take_out

@@ -1,8 +1,8 @@
 """Begins a new history of the venue, after its log has been restored from a backup.
 
 The dispatcher calls `apply_restore` before any other work of an entry whose first command is
-RESTORE. Only `oms/local/backup` writes that command, while no node runs, so its work is not limited by
-WORK_STEPS_MAX. The rule is explained in oms/reference/admin/history.py.
+RESTORE. Only `oms/local/backup` writes that command, while no node runs, so its work is not limited
+by WORK_STEPS_MAX. The rule is explained in oms/reference/admin/history.py.
 """
 
 from oms._core.admin.admin cimport begin_rules

@@ -1,8 +1,9 @@
 """Splits shares: an instrument has more or fewer shares, each worth less or more.
 
-Called by the administration; oms/reference/admin/split.py has the rule. Promises: money is conserved, and
-no order delivers more than before or holds more cash than its account has. Orders that cannot be
-converted are canceled first. All happens in one entry, so the number of live orders is limited.
+Called by the administration; oms/reference/admin/split.py has the rule. Promises: money is
+conserved, and no order delivers more than before or holds more cash than its account has. Orders
+that cannot be converted are canceled first. All happens in one entry, so the number of live orders
+is limited.
 """
 
 from oms._core.admin.link_basis cimport convert_link_basis

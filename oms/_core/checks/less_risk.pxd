@@ -1,4 +1,7 @@
-"""Recognizes the requests and orders that lower an account's risk (oms/reference/checks/less_risk.py)."""
+"""Recognizes the requests and orders that lower an account's risk.
+
+oms/reference/checks/less_risk.py has the rule.
+"""
 
 from oms._core.books.link_table cimport is_leg
 from oms._core.books.order_pool cimport ORDER_STOP, Order, slot_of_any

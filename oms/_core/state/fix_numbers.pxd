@@ -1,7 +1,7 @@
 """Decides when a FIX session's sequence numbers restart, from rule version 13 on.
 
-Logins and the start of a day use this file. oms/reference/state/fix_numbers.py explains the rule and the
-fields.
+Logins and the start of a day use this file. oms/reference/state/fix_numbers.py explains the rule
+and the fields.
 """
 
 from oms._core.layout.types cimport *

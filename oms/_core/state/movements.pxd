@@ -1,8 +1,8 @@
 """Stores recent movements in a ring buffer, so that a bust can replay them with the trades.
 
 A movement changes a position or its valuation without a trade, as a transfer does.
-trading/movement_notes.pxd adds movements, and oms/reference/state/movements.py has the rule. A movement
-consists only of 64-bit words, so the digest and the snapshot copy it unchanged.
+trading/movement_notes.pxd adds movements, and oms/reference/state/movements.py has the rule. A
+movement consists only of 64-bit words, so the digest and the snapshot copy it unchanged.
 """
 
 from oms._core.layout.types cimport *

@@ -1,8 +1,8 @@
 """Books an instrument's later trades and movements again without a busted trade.
 
 One pass corrects all accounts, so the work depends on the number of replayed trades and movements,
-and not on the number of accounts that received shares. oms/reference/trading/bust_replay.py has the rule,
-which applies from version 11 on.
+and not on the number of accounts that received shares. oms/reference/trading/bust_replay.py has the
+rule, which applies from version 11 on.
 """
 
 from oms._core.checks.collateral cimport review_collateral

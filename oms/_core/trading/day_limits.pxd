@@ -1,8 +1,8 @@
 """Daily limits on an account's loss, traded value and number of fills.
 
 After a command and all the work that it causes, the new fills and busts are counted. An account
-that has reached a limit is *tripped*, which makes it close-only. oms/reference/trading/day_limits.py has
-the rule.
+that has reached a limit is *tripped*, which makes it close-only.
+oms/reference/trading/day_limits.py has the rule.
 """
 
 from libc.stdlib cimport qsort

@@ -1,8 +1,8 @@
 """Corrects an instrument's last price, for an operator or because a trade was busted.
 
-The administrative commands and the bust call this file. oms/reference/trading/last_price.py has the rule. A
-correction triggers no stop order. A bust searches at most TRADES_MAX instrument IDs, which are
-adjacent in memory.
+The administrative commands and the bust call this file. oms/reference/trading/last_price.py has the
+rule. A correction triggers no stop order. A bust searches at most TRADES_MAX instrument IDs, which
+are adjacent in memory.
 """
 
 from oms._core.books.calls cimport Call

@@ -1,7 +1,8 @@
 """Reads the records of a NEW_LINK (linked orders), and applies it with or without ClOrdIDs.
 
 With client order IDs, the steps are those of naming.pxd, for all IDs together. A request is a
-resend if every ID was already used by the same link. oms/reference/trading/named_links.py has the rule.
+resend if every ID was already used by the same link. oms/reference/trading/named_links.py has the
+rule.
 """
 
 from libc.string cimport memcpy, memset

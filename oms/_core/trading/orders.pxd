@@ -1,8 +1,8 @@
 """Enters new orders; answers account queries and requests that the venue does not offer.
 
 Called by the engine for an admitted command. Promises: the order of steps in
-oms/reference/trading/matcher.py; exactly one answer in the session's stream or one outcome for the gateway,
-then all that follows from it.
+oms/reference/trading/matcher.py; exactly one answer in the session's stream or one outcome for the
+gateway, then all that follows from it.
 """
 
 from libc.string cimport memset

@@ -1,8 +1,8 @@
 """Releases dormant orders, which have waited outside the book, when their time has come.
 
 These are the legs of linked orders whose entry order has ended, and the orders for an auction.
-stops.pxd and the uncross count each release as a step of their work. oms/reference/trading/release.py has
-the rule.
+stops.pxd and the uncross count each release as a step of their work.
+oms/reference/trading/release.py has the rule.
 """
 
 from oms._core.books.dormant cimport Dormant, dormant_remove, due_in, released_remove

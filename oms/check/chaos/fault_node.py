@@ -1,8 +1,10 @@
-"""A node that can be killed at named points: `python -m oms.check.chaos.fault_node --settings node.toml`.
+"""A node that can be killed at named points.
 
-Started by the arena in place of `oms.venue.node.main`. A few functions of the product's node are wrapped
-to check the switch (`switch.py`). Its clock has the switch's error, its journal segments are small,
-and a process of its own writes each snapshot. The product has no such points.
+Run it as `python -m oms.check.chaos.fault_node --settings node.toml`.
+
+Started by the arena in place of `oms.venue.node.main`. A few functions of the product's node are
+wrapped to check the switch (`switch.py`). Its clock has the switch's error, its journal segments
+are small, and a process of its own writes each snapshot. The product has no such points.
 """
 
 import os

@@ -1,7 +1,7 @@
 """`oms admin reopen`: ends the halt with which a restored venue starts.
 
-oms/venue/timetable/reopening.py decides which commands are sent. The restore's record is removed last, so
-an interrupted run is completed by the next one.
+oms/venue/timetable/reopening.py decides which commands are sent. The restore's record is removed
+last, so an interrupted run is completed by the next one.
 """
 
 import contextlib

@@ -1,4 +1,4 @@
-"""`oms cluster resize`: changes the number of nodes of a stopped venue (oms/local/resize/README.md).
+"""`oms cluster resize`: changes the number of nodes of a stopped venue (`oms/local/resize`).
 
 The kind of directory selects the command's part: a venue on one host is resized at once, the
 operator's directory coordinates several hosts, and each of those hosts follows the operator.

@@ -1,6 +1,7 @@
 """The directory with a backup key, which is all that `oms backup --follow` needs to reach a venue.
 
-It has the files of a feed key (oms/wire/transport/keys.py), and `nodes.toml` with the nodes' addresses.
+It has the files of a feed key (oms/wire/transport/keys.py), and `nodes.toml` with the nodes'
+addresses.
 """
 
 import os

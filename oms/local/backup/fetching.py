@@ -1,8 +1,8 @@
 """The process that copies the other nodes' history into the archive of a node that lacks it.
 
-The node starts it (oms/venue/node/events/archive_fetch.py), and starts it again if it fails. It has the lowest
-priority, reads from followers first, and exits with the node. The work is done when nothing is
-missing, or when every other node has sent what it has.
+The node starts it (oms/venue/node/events/archive_fetch.py), and starts it again if it fails. It has
+the lowest priority, reads from followers first, and exits with the node. The work is done when
+nothing is missing, or when every other node has sent what it has.
 """
 
 import os

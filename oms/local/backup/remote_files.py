@@ -39,7 +39,10 @@ class NotStored(OSError):
 
 
 class RemoteFiles:
-    """The files of one node, as `oms.venue.replication.stored_log.Files`. All methods raise OSError."""
+    """The files of one node, as `oms.venue.replication.stored_log.Files`.
+
+    All methods raise OSError.
+    """
 
     def __init__(
         self, requests: NodeRequests, node_id: str, is_wanted: Callable[[], bool] | None = None

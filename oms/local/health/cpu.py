@@ -1,6 +1,7 @@
 """The health check's finding about a leader that lacks CPU time. Pure.
 
-The leader measures its own delay (oms/venue/node/monitors/cpu_watch.py), so the network does not affect it.
+The leader measures its own delay (oms/venue/node/monitors/cpu_watch.py), so the network does not
+affect it.
 """
 
 from collections.abc import Iterator

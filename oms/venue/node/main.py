@@ -1,4 +1,6 @@
-"""A node's process: settings -> objects -> run. `python -m oms.venue.node.main --settings node.toml`.
+"""A node's process: settings -> objects -> run.
+
+Run it as `python -m oms.venue.node.main --settings node.toml`.
 
 Called by the local venue or by an init system. Exit code 0 after SIGTERM, 1 when the node itself
 failed; when settings, folders or addresses cannot be used four lines say why, and the code whether

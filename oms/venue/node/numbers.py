@@ -1,9 +1,9 @@
 """A node's metrics.
 
-Called by `oms/venue/metrics/server.py` in a thread of its own. Reads what the loop leaves behind, whole
-objects and plain numbers, and changes nothing; the engine is never asked, for it may be at work.
-Promises: nothing here names a user, a session or an account; the loop waits for this thread less
-than 0.2 ms at a time, for it gives way after each part.
+Called by `oms/venue/metrics/server.py` in a thread of its own. Reads what the loop leaves behind,
+whole objects and plain numbers, and changes nothing; the engine is never asked, for it may be at
+work. Promises: nothing here names a user, a session or an account; the loop waits for this thread
+less than 0.2 ms at a time, for it gives way after each part.
 """
 
 import os

@@ -1,7 +1,7 @@
 """The compiled base classes of oms/venue/replication.
 
-A subclass sets the fields in its constructor. A field whose type belongs to oms/venue/replication is
-declared in the subclass.
+A subclass sets the fields in its constructor. A field whose type belongs to oms/venue/replication
+is declared in the subclass.
 """
 
 from array import array
@@ -217,7 +217,10 @@ class Peer:
     def __init__(self, node: RankedBase, link: LinkBase, progress: Progress | None) -> None: ...
 
 class SteadyLog(SteadyPort):
-    """The Raft log's compiled fast path. oms/venue/replication/port.py describes the public methods."""
+    """The Raft log's compiled fast path.
+
+    oms/venue/replication/port.py describes the public methods.
+    """
 
     _clock: Callable[[], float]
     @property

@@ -1,8 +1,8 @@
 # The two Raft messages of the steady state, in the MessagePack encoding that msgspec gives them.
 #
-# oms/venue/replication/raft_messages.py defines AppendEntries and AppendReply. The writers here produce
-# the same bytes as msgspec. The readers accept a subset of what msgspec accepts and return None or
-# False for everything else, which the general decoder then reads.
+# oms/venue/replication/raft_messages.py defines AppendEntries and AppendReply. The writers here
+# produce the same bytes as msgspec. The readers accept a subset of what msgspec accepts and return
+# None or False for everything else, which the general decoder then reads.
 
 from cpython.bytes cimport PyBytes_AS_STRING
 from libc.stdint cimport int64_t, uint8_t, uint64_t

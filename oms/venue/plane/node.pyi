@@ -1,7 +1,7 @@
 """The compiled base classes of oms/venue/node, the poller and the steady loop.
 
-A subclass sets the fields in its constructor. A field whose type belongs to oms/venue/node is declared in
-the subclass.
+A subclass sets the fields in its constructor. A field whose type belongs to oms/venue/node is
+declared in the subclass.
 """
 
 from collections.abc import Callable, Mapping

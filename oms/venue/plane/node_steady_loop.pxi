@@ -1,10 +1,10 @@
 # The node's fast loop, which runs while nothing happens except orders.
 #
-# A turn is one iteration of a loop. After a turn of the general loop, oms/venue/node/loop.py checks that
-# the node and its log are in their steady state, and begins this loop for the time until the next
-# periodic work. A steady turn does what a general turn would, in the same order. The loop ends when
-# its time is over, when the log leaves its steady state, when another source is ready, or when an
-# entry has a rare effect. A general turn always follows.
+# A turn is one iteration of a loop. After a turn of the general loop, oms/venue/node/loop.py checks
+# that the node and its log are in their steady state, and begins this loop for the time until the
+# next periodic work. A steady turn does what a general turn would, in the same order. The loop ends
+# when its time is over, when the log leaves its steady state, when another source is ready, or when
+# an entry has a rare effect. A general turn always follows.
 
 cimport cython
 from libc.stdint cimport INT64_MAX, int64_t

@@ -1,4 +1,5 @@
-# Notices the events that subscribers with a feed key wait for (oms/venue/node/serving/waiting_topics.py).
+# Notices the events that subscribers with a feed key wait for
+# (oms/venue/node/serving/waiting_topics.py).
 #
 # The events of all other topics do not interrupt the node's fast loop, `SteadyLoop`.
 

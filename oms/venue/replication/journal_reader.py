@@ -1,11 +1,11 @@
 """Reads a node's journal and changes nothing: for operators, also while the node runs.
 
-Called by the offline verbs over the log (oms/venue/node/recovery/log_replay.py, `oms log`). With the archive given
-its segments, of days that are over, and the journal's are one log here. Promises: no lock is taken
-and no byte is written; every check of a start is made (journal_recovery.py), record by record, the
-first entry in doubt is named, and what stands before it can still be read. What a running node is
-writing at the moment is never taken for damage: before anything is called damaged all is read once
-more; and what it archives meanwhile is looked for in its new place.
+Called by the offline verbs over the log (oms/venue/node/recovery/log_replay.py, `oms log`). With
+the archive given its segments, of days that are over, and the journal's are one log here. Promises:
+no lock is taken and no byte is written; every check of a start is made (journal_recovery.py),
+record by record, the first entry in doubt is named, and what stands before it can still be read.
+What a running node is writing at the moment is never taken for damage: before anything is called
+damaged all is read once more; and what it archives meanwhile is looked for in its new place.
 """
 
 import contextlib

@@ -21,5 +21,6 @@ def check_library(source: Path, version: str) -> None:
     if version != LIBRARY_VERSION or found != LIBRARY_SHA256:
         raise LibraryChangedError(
             f"PySyncObj {version} with {source.name} {found[:16]} is installed; only "
-            f"{LIBRARY_VERSION} with {LIBRARY_SHA256[:16]} was reviewed (oms/venue/replication/README.md)"
+            f"{LIBRARY_VERSION} with {LIBRARY_SHA256[:16]} was reviewed"
+            " (oms/venue/replication/README.md)"
         )

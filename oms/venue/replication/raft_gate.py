@@ -3,8 +3,8 @@
 This layer extends raft_voter.py, and raft_rules.py passes every message through it. The decisions
 are in admission.py and lineage.py. A node that is not admitted neither votes nor acknowledges, and
 stays in its first term. A node handles a peer's Raft messages only after it has stored that peer's
-lineage, which names the disks on which its log began (oms/venue/replication/README.md, Admitting an empty
-node).
+lineage, which names the disks on which its log began (oms/venue/replication/README.md, Admitting an
+empty node).
 """
 
 import functools

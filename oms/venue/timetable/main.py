@@ -1,4 +1,6 @@
-"""The process that follows a venue's timetable: `python -m oms.venue.timetable.main --settings FILE`.
+"""The process that follows a venue's timetable.
+
+Run it as `python -m oms.venue.timetable.main --settings FILE`.
 
 Started by the local venue or by an init system; FILE is `timetable.toml` in the data folder, and
 may come later. The process keeps nothing on disk and may be killed at any time: the next start

@@ -1,4 +1,6 @@
-"""A file system that forgets unsynced data: `python -m oms.check.chaos.disk.file_system BACKING MOUNT`.
+"""A file system that forgets unsynced data.
+
+Run it as `python -m oms.check.chaos.disk.file_system BACKING MOUNT`.
 
 Started by `forgetful_disk.py`, one process for each mount. The folder BACKING has what is synced,
 memory everything else, so that a power cut can be played. (SIGKILL tests no sync: the kernel has

@@ -1,6 +1,7 @@
 """Finds the gaps of the reporting database by time, for lists that have no trading date.
 
-`oms/venue/history/writing/gap_orders.py` gives each gap a row in `entries`, with the time at which it ends.
+`oms/venue/history/writing/gap_orders.py` gives each gap a row in `entries`, with the time at which
+it ends.
 """
 
 import sqlite3

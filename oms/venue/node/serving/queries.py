@@ -24,7 +24,7 @@ from oms.venue.node.events.event_index import EventIndex, TooOldError
 from oms.venue.node.events.event_log import EventLog
 from oms.venue.node.events.previous_day import StillIndexingError
 from oms.venue.node.monitors.usage_watch import UsageWatch
-from oms.venue.node.rejections import CannotAnswer as CannotAnswer  # noqa: PLC0414  # Callers catch it.
+from oms.venue.node.rejections import CannotAnswer as CannotAnswer  # noqa: PLC0414 - for callers
 from oms.venue.node.rejections import EventsDamaged
 from oms.venue.node.serving.logins import Logins
 from oms.venue.node.symbols import Symbols

@@ -1,4 +1,6 @@
-"""The gateways for which this leader holds events back. oms/venue/link/README.md explains the protocol.
+"""The gateways for which this leader holds events back.
+
+oms/venue/link/README.md explains the protocol.
 
 The list is not replicated. A gateway leaves standby when the leader changes.
 """

@@ -13,7 +13,10 @@ from oms.check.chaos.switch import FOLDER, Blow, Place, Switch, path_of
 from oms.runtime import system
 from tests.support.journals import make
 
-IMPORTS = "from oms.check.chaos.fault_node import FaultPoints, switch_of; from oms.check.chaos.switch import Place; "
+IMPORTS = (
+    "from oms.check.chaos.fault_node import FaultPoints, switch_of; "
+    "from oms.check.chaos.switch import Place; "
+)
 
 
 def switch(venue: Path) -> Switch:

@@ -1,7 +1,8 @@
 """Plays the examples of docs/protocols/fix.md with a real session.
 
-`python -m tests.unit.gateways.fix.fix_examples` writes them into the page, and a test compares them.
-Times differ with each run: all are set to one, and length and checksum are those of what is shown.
+`python -m tests.unit.gateways.fix.fix_examples` writes them into the page, and a test compares
+them. Times differ with each run: all are set to one, and length and checksum are those of what is
+shown.
 """
 
 import asyncio

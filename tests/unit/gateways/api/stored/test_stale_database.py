@@ -5,7 +5,7 @@ import pytest
 from oms.gateways.api.stored import past_days
 from oms.messages import admin_commands as ac
 from tests.unit.gateways import readers
-from tests.unit.gateways.http.reports.test_http_reports import reporting  # noqa: F401 - It is a fixture.
+from tests.unit.gateways.http.reports.test_http_reports import reporting  # noqa: F401 - a fixture
 from tests.unit.gateways.reporting import NOBODY
 from tests.unit.gateways.served_api import order, play
 from tests.unit.gateways.traded_market import TradedMarket

@@ -2,7 +2,7 @@
 
 from operator import itemgetter
 
-from tests.unit.gateways.http.reports.test_http_reports import reporting  # noqa: F401 - This is a fixture.
+from tests.unit.gateways.http.reports.test_http_reports import reporting  # noqa: F401 - a fixture
 from tests.unit.gateways.reporting import Reporting
 
 
