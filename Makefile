@@ -85,5 +85,5 @@ clean: ## Remove build output and caches, but keep .venv and the build cache
 	rm -rf build dist *.egg-info .pytest_cache .mypy_cache .ruff_cache .hypothesis
 	find oms gateways pytest_quorate tests scripts perf -name __pycache__ -type d -prune -exec rm -rf {} +
 	find oms gateways -name '*.so' -delete
-	rm -f oms/_core/*.c
+	find oms -name '*.c' -delete
 	@rm -f .venv/.setup-stamp.sources .venv/.setup-stamp.debug

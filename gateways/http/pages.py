@@ -38,11 +38,11 @@ HTML_HEADERS: Final = [(b"content-type", _TYPES[".html"]), *_SAFE]
 
 # By path: the content and its headers.
 PAGES: Final = {
-    "/" if file.name == "index.html" else f"/web/{file.name}": (
+    "/" if file.name == "index.html" else f"/web/{file.relative_to(_FOLDER)}": (
         file.read_bytes(),
         [(b"content-type", _TYPES[file.suffix]), *_SAFE],
     )
-    for file in sorted(_FOLDER.iterdir())
+    for file in sorted(_FOLDER.rglob("*"))
     if file.suffix in _TYPES
 }
 

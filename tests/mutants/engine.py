@@ -54,7 +54,7 @@ def planted() -> Iterator[Path]:
     """
     with sanitized.copied() as tree:
         plant(tree / "oms" / "_core", CHANGES)
-        plane.plant(tree / "oms" / "plane")
+        plane.plant(tree / "oms/venue/plane")
         sanitized.build(tree)
         yield tree
 

@@ -89,7 +89,7 @@ def plant(plane: Path) -> None:
 def hunting() -> Iterator[Hunt]:
     """Raises: NoSanitizers, RuntimeError, StaleFault."""
     with sanitized.copied() as tree:
-        plant(tree / "oms" / "plane")
+        plant(tree / "oms/venue/plane")
         sanitized.build(tree)
         for tests in sorted({tests for tests, _ in HUNTS}):
             _checks(tree, tests).require_control()

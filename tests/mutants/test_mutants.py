@@ -49,7 +49,7 @@ def test_every_fault_can_still_be_planted(tmp_path: Path) -> None:
     shutil.copytree(ROOT / "oms" / "_core", core)
     plant(core, CHANGES)
     assert len(CHANGES) >= FAULTS_MIN
-    plane.plant(shutil.copytree(ROOT / "oms" / "plane", tmp_path / "plane"))
+    plane.plant(shutil.copytree(ROOT / "oms/venue/plane", tmp_path / "plane"))
 
 
 def test_a_stale_fault_says_so(tmp_path: Path) -> None:

@@ -62,7 +62,7 @@ def test_the_wheel_requires_the_documented_glibc_and_no_directory_of_this_host(w
     with zipfile.ZipFile(wheel) as archive:
         names = [name for name in archive.namelist() if name.endswith(".so")]
         modules = [archive.extract(name, tmp_path) for name in names]
-    assert len(modules) == len(list(ROOT.glob("oms/*/*.pyx")))
+    assert len(modules) == len(list(ROOT.glob("oms/**/*.pyx")))
     patchelf = Path(sys.executable).with_name("patchelf")
     assert run(tmp_path, patchelf, "--print-rpath", *modules).split() == []
 
@@ -76,7 +76,7 @@ def test_it_contains_types_samples_and_only_two_packages(prefix):
     [record] = prefix.glob("lib/*/site-packages/quorate_venue-*/RECORD")
     tops = {line.partition("/")[0] for line in record.read_text().splitlines()}
     assert tops - {"..", record.parent.name} == {"oms", "pytest_quorate"}
-    for name in ("py.typed", "grpc/quorate_pb2.pyi", "gateways/http/web/index.html"):
+    for name in ("py.typed", "grpc/quorate_pb2.pyi", "gateways/http/web/admin/admin.js"):
         assert (record.parent.parent / "oms" / name).exists()
     for sample in ROOT.glob("config/*.toml"):
         assert (prefix / "share/quorate/config" / sample.name).read_bytes() == sample.read_bytes()

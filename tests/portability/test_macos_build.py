@@ -94,7 +94,7 @@ def test_every_module_compiles_and_links_for_macos(processor, tmp_path):
     output = run(*BUILD_IN_PLACE, "--build-temp", temporary, cwd=tree, env=environment)
 
     assert "argument unused" not in output
-    sources = list(tree.glob("oms/*/*.pyx"))
+    sources = list(tree.glob("oms/**/*.pyx"))
     assert tree / "oms/_core/engine.pyx" in sources
     for source in sources:
         [path] = source.parent.glob(f"{source.stem}.*.so")

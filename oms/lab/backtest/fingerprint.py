@@ -25,7 +25,7 @@ from oms.runtime.release import installed_version
 BLOCK_BYTES: Final = 1 << 18
 _BLOCK_ROWS: Final = 1 << 15
 DATA_OPTIONS: Final = ("trades", "orderbook")
-_SOURCES: Final = ("datafiles", "replay", "lab/backtest")
+_SOURCES: Final = ("runtime/datafiles", "replay", "lab/backtest", "lab/sweeps")
 
 
 def data_fingerprint(source: object, options: Mapping[str, object]) -> str:
@@ -48,8 +48,8 @@ def release_fingerprint() -> str:
 
     It omits the compiled modules, so that it is the same on hosts with different compilers.
     """
-    package = Path(__file__).parents[2]
-    paths = [path for name in _SOURCES for path in sorted((package / name).rglob("*.py"))]
+    directories = [(Path(__file__).parents[2] / name).resolve(strict=True) for name in _SOURCES]
+    paths = [path for directory in directories for path in sorted(directory.rglob("*.py"))]
     return f"{installed_version()}+{checksum(path.read_bytes() for path in paths)[:8]}"
 
 

@@ -13,6 +13,7 @@ FILES = {
     "oms/_core/layout/vocabulary.pxd": "",
     "oms/_core/engine.pyx": 'include "part.pxi"\n',
     "oms/_core/part.pxi": "value = 1\n",
+    "oms/venue/history/writing/deep.pyx": "value = 2\n",
 }
 SLOW_CALL = "cdef void f() nogil:\n    pass\nwith nogil:\n    f()\n"
 
@@ -34,6 +35,7 @@ def test_only_a_change_is_rebuilt_and_a_performance_hint_fails_every_build(tmp_p
     build = ("setup.py", "build_ext", "--inplace")
     assert "building 'oms._core.engine'" in run(*build)
     assert run("-c", "from oms._core.engine import value; print(value)") == "1\n"
+    assert run("-c", "from oms.venue.history.writing.deep import value; print(value)") == "2\n"
     assert "building 'oms._core.engine'" not in run(*build)
     (tmp_path / "oms/_core/part.pxi").write_text(SLOW_CALL)
     for _ in range(2):
