@@ -12,7 +12,17 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parent.parent))  # `scripts` is no package that is installed
 
-from scripts.house_rules import documents, files, folders, layers, programs, releases, sql, wording
+from scripts.house_rules import (
+    documents,
+    files,
+    folders,
+    layers,
+    programs,
+    releases,
+    sql,
+    tree,
+    wording,
+)
 from scripts.house_rules.findings import Finding
 from scripts.house_rules.sources import Source, read_sources
 
@@ -67,6 +77,10 @@ def check_tree(root: Path, *, is_documents_only: bool = False) -> list[Finding]:
     found += layers.check_cycles(sources)
     found += programs.check_programs(sources)
     found += folders.check_unused(sources, {*table.entry_points, *programs.read_programs(sources)})
+    paths = tree.read_paths(root)
+    found += tree.check_packages(paths)
+    found += tree.check_directories(paths)
+    found += tree.check_mirror(paths)
     found += folders.check_allowed(sources, table)
     signed = root / "tests" / "golden" / "signatures.toml"
     golden = {

@@ -13,6 +13,12 @@ MESSAGES = {
     "cycle": "too many files import each other: {name}; move what they share to a new file",
     "program": "{name} is not a module outside oms.cli: a venue's program belongs in a lower"
     " layer, such as oms.local.companions",
+    "packages": "{count} packages, at most {most} (CONTRIBUTING.md, File structure): put the new"
+    " package into the one that it belongs to",
+    "directory": "{count} source files, at most {most} (CONTRIBUTING.md, File structure): give a"
+    " subject its own directory",
+    "mirror": "the source has no directory or module {name} (CONTRIBUTING.md, File structure):"
+    " give the tests the path of their subject",
     "imports": "{folder} may not import {name} (ARCHITECTURE.md, Packages and dependencies): it"
     " may import {ours}; move the code to the folder it belongs to, or hand the value in",
     "pure": "{folder} decides, so it never imports {name} (ARCHITECTURE.md, Pure inside): take"

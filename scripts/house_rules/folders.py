@@ -88,16 +88,28 @@ def check_imports(source: Source, table: Table) -> Iterator[Finding]:
         "ours": ", ".join(folder.ours) or "nothing of ours",
         "libraries": ", ".join(folder.libraries) or "no library",
     }
-    homes = (folder.name, *folder.ours)
     for line, name in imports(source):
         first = name.split(".")[0]
         if first in {"oms", "pytest_quorate"}:
-            if folder.never and name != "oms" and not any(is_within(name, home) for home in homes):
+            if folder.never and name != "oms" and not _is_pure_import(name, folder, table):
                 yield finding(source.path, line, "imports", name=name, **words)
         elif first in folder.never:
             yield finding(source.path, line, "pure", name=first, **words)
         elif first not in sys.stdlib_module_names and first not in folder.libraries:
             yield finding(source.path, line, "libraries", name=first, **words)
+
+
+def _is_pure_import(name: str, importer: Folder, table: Table) -> bool:
+    """Return whether pure code may import `name`.
+
+    Permission for a package does not extend to a part of it that has its own row under
+    [libraries], such as the sockets of `oms.wire.transport`.
+    """
+    owner = table.folder_of(name)
+    return any(
+        is_within(name, home) and (owner is None or owner.never or is_within(home, owner.name))
+        for home in (importer.name, *importer.ours)
+    )
 
 
 def check_pysyncobj(source: Source) -> Iterator[Finding]:

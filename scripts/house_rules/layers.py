@@ -4,7 +4,7 @@ Deferred, type-only and Cython imports all count. import-linter is not used, bec
 read .pyx, .pxd, .pxi and .pyi files, so the layers would need two checkers.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from scripts.house_rules.findings import Finding, finding
@@ -16,21 +16,16 @@ CYCLE_FILES_MAX: Final = 4
 
 def check_layers(source: Source, table: Table) -> Iterator[Finding]:
     """A package imports only from lower layers, and not from packages that it is separated from."""
-    package = _package_of(source.module)
-    if not package:
+    if not _package_of(source.module):
         return
+    package = _layer_of(source.module, table)
     if package not in table.layers:
         yield finding(source.path, 1, "folders")
         return
-    separated = [
-        target
-        for importer, targets in table.separations.items()
-        if is_within(source.module, importer)
-        for target in targets
-    ]
+    separated = table.separations.get(_longest_match(source.module, table.separations), [])
     exception = table.upward_imports.get(source.module, source.module)
     for line, name in imports(source):
-        other = _package_of(name)
+        other = _layer_of(name, table)
         if any(is_within(name, target) for target in separated):
             yield finding(source.path, line, "separation", name=name)
         elif other == package or is_within(name, exception):
@@ -39,8 +34,17 @@ def check_layers(source: Source, table: Table) -> Iterator[Finding]:
             yield finding(source.path, line, "layers", folder=package, name=name)
 
 
+def _layer_of(module: str, table: Table) -> str:
+    """Return the module's name in the layers, or an empty string if it is in no layer."""
+    return _longest_match(module.removeprefix("oms."), table.layers) if _package_of(module) else ""
+
+
+def _longest_match(module: str, packages: Iterable[str]) -> str:
+    return max((one for one in packages if is_within(module, one)), key=len, default="")
+
+
 def _package_of(module: str) -> str:
-    """Return the name that the layers use, or an empty string for a module outside the product."""
+    """Return the top-level package, or an empty string for a module outside the product."""
     top, _, rest = module.partition(".")
     if top == "oms":
         return rest.partition(".")[0]
