@@ -4,7 +4,7 @@ Called by the node's loop: poll `fds`, `on_ready`, `tick`. Promises: an entry is
 `on_commit` once, in order, after a majority has it on disk; nothing that
 promises durability leaves before the fdatasync that makes it true; a library other than the
 reviewed one is not started. Decisions are made in raft_rules.py, the library's seams are in
-raft_core.py (docs/protocols/nodes.md).
+raft_core.py (oms/venue/protocol.md).
 """
 
 import time

@@ -1,4 +1,4 @@
-"""ROUTER: answers gateways, feed readers and administrators (docs/protocols/nodes.md).
+"""ROUTER: answers gateways, feed readers and administrators (oms/venue/protocol.md).
 
 Called by the loop. Promises: a bounded number of answers a turn, each of bounded size; every
 request gets one answer, if only a Refusal; a submit is answered by its committed outcome, by

@@ -1,4 +1,4 @@
-"""The bytes of the Raft link are what docs/protocols/nodes.md and the golden file say."""
+"""The bytes of the Raft link are what oms/venue/protocol.md and the golden file say."""
 
 import json
 from pathlib import Path
