@@ -6,6 +6,8 @@ from pathlib import Path
 
 import pytest
 
+from scripts.house_rules.folders import load_table
+
 ROOT = Path(__file__).parents[2]
 PAGE = (ROOT / "ARCHITECTURE.md").read_text("utf-8")
 SECTIONS = dict(re.findall(r"(?ms)^## (.+?)\n(.+?)(?=^## |\Z)", PAGE))
@@ -17,7 +19,18 @@ def rows(title):
     return [line[2:-2].split(" | ") for table in tables for line in table.splitlines()]
 
 
-STEPS = rows("The path of an order")
+STEPS = rows("The path of an order") + rows("The path of a report")
+
+
+def test_the_tree_lists_the_packages_from_the_highest_layer_to_the_lowest():
+    listed = []
+    for indent, name in re.findall(r"(?m)^(  |    )(\w+)/ ", SECTIONS["The tree"]):
+        listed.append(name if indent == "  " else f"venue.{name}")
+    packages = [*ROOT.glob("oms/*/__init__.py"), *ROOT.glob("oms/venue/*/__init__.py")]
+    names = {".".join(one.relative_to(ROOT).parts[1:-1]) for one in packages}
+    assert {"venue", *listed} == {"gateways", *names}
+    layers = load_table(ROOT / "scripts/tidy.toml").layers
+    assert listed == sorted(listed, key=layers.get, reverse=True)
 
 
 def test_the_path_has_steps_for_each_protocol():
