@@ -15,7 +15,7 @@ PACKAGES_MAX: Final = 20
 DIRECTORY_FILES_MAX: Final = 55
 _SUFFIXES: Final = CYTHON_SUFFIXES | {".py", ".pyi", ".h", ".js", ".css", ".html", ".sql"}
 _UNIT_TESTS: Final = PurePosixPath("tests/unit")
-_LIMITED: Final = ("oms", "gateways", "pytest_quorate", _UNIT_TESTS)
+_LIMITED: Final = ("oms", "gateways", "pytest_quorate", "tests/unit")
 # A directory of unit tests has the path of its subject below one of these directories.
 _SUBJECT_ROOTS: Final = (PurePosixPath("oms"), PurePosixPath(), PurePosixPath("tests"))
 
