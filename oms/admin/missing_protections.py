@@ -12,18 +12,17 @@ from oms.admin.operation import Read
 from oms.config import AccountLimitsConfig
 from oms.messages import link, views
 from oms.messages.directory_parts import counts_of
+from oms.messages.limits import table
+from oms.messages.limits.row import Unit
 
 SAMPLE_SIZE: Final = 8
 # An account gets these values if neither its command nor the venue's defaults have the limit.
 _PLAIN_SIZES: Final = configured_sizes(AccountLimitsConfig())
-_LIMITS: Final = {
-    "order_rate": "order-rate",
-    "max_open_orders": "max-open-orders",
-    "max_exposure": "max-exposure",
-    "duplicate_window_ns": "duplicate-window-ms",
-    "short_collateral": "short-collateral",
-}
-_DAY_LIMITS: Final = ("max_day_loss", "max_day_value", "max_day_fills")
+# The rate limit counts as one limit. The default short position limit of 0 makes a ban needless.
+_LIMITS: Final = tuple(
+    row for row in table.IN_LIMITS if row not in table.OF_RATE[1:] and row.unit is not Unit.BAN
+)
+_DAY_LIMITS: Final = tuple(row.name for row in table.IN_DAY if not row.is_boolean)
 
 
 def instrument_notes(
@@ -74,10 +73,10 @@ def _missing_limits(
         if any(getattr(one, name) < plain for one in others)
     ]
     limits = [
-        option
-        for name, option in _LIMITS.items()
-        if name not in given and not getattr(directory.account_defaults, name)
-        if any(getattr(one.limits, name) for one in others)
+        row.key
+        for row in _LIMITS
+        if row.name not in given and not getattr(directory.account_defaults, row.name)
+        if any(getattr(one.limits, row.name) for one in others)
     ]
     daily = [
         name
