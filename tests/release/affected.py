@@ -35,6 +35,11 @@ def _quoted_path(name: str) -> str:
     return rf'"([\w.-]+/)*{re.escape(name.lower())}"'
 
 
+def _subjects(file: PurePosixPath) -> set[str]:
+    """The names of a product file's directories. Nearly every test mentions the venue."""
+    return set(file.parts[1:-1] or file.parts[:1]) - {"venue"}
+
+
 class WholeRunNeeded(Exception):
     """No earlier result carries over. The message is the reason."""
 
@@ -80,9 +85,7 @@ class Sources:
         if file.parts[0] in _PRODUCT and file.suffix != ".md":
             importers = [name for name, imported in self._imports.items() if path in imported]
             users = [name for name in importers if name.partition("/")[0] in _PRODUCT]
-            words = {PurePosixPath(name).parent.name for name in (path, *users)}
-            if file.suffix != ".py":  # No import shows who uses a file such as a console page.
-                words.update(file.parts[1:-1])
+            words = {word for name in (path, *users) for word in _subjects(PurePosixPath(name))}
         elif file.parts[0] == "tests" and file.suffix == ".py":
             words = {".".join(file.with_suffix("").parts), file.name}
         elif file.suffix == ".md":

@@ -165,7 +165,7 @@ def test_results_apply_to_neither_a_changed_tree_nor_another_commit(tmp_path, ch
 def passed_clone(path):
     """A clone with a complete record. Each test file but the quick one uses one package."""
     files = {
-        "gateways/alpaca/orders.py": "",
+        "gateways/alpaca/entry/orders.py": "",
         "gateways/api/names.py": "",
         "gateways/fix/session.py": "from oms.gateways.api import names",
         "oms/_core/book.pxd": "",
@@ -199,7 +199,7 @@ def test_only_the_quick_list_and_the_affected_files_run_after_a_fix(tmp_path):
     clone = passed_clone(tmp_path)
     first = current_commit(tmp_path)[:12]
     for name, expected in (
-        ("gateways/alpaca/orders.py", {"bots"}),
+        ("gateways/alpaca/entry/orders.py", {"bots"}),
         ("gateways/api/names.py", {"engines"}),
         ("docs/bots.md", {"bots"}),
     ):
