@@ -2,6 +2,7 @@
 
 Every place that starts a program takes its module from this table. The linter reads the table from
 this file's text, so the table contains only literals. No program may be part of the command line.
+The unit of an exporter runs the operator's command `oms report export`, which no venue starts.
 """
 
 from typing import Final

@@ -1,5 +1,6 @@
-// The day's change and profit. The gateway calculates them (../../api/day_routes.py), and this module
-// only loads and formats them. A figure that the gateway cannot know is shown as unknown.
+// The day's change and profit. The gateway calculates them (../../api/handlers/day_routes.py), and
+// this module only loads and formats them. A figure that the gateway cannot know is shown as
+// unknown.
 import {call} from "./api.js";
 import {grouped, money, profit} from "./numbers.js";
 import {price} from "./prices.js";
