@@ -12,16 +12,34 @@ from pathlib import Path
 import pytest
 
 from oms.datadir.processes import Processes
+from oms.messages.limits.table import APPENDED
+from oms.messages.reasons import RejectReason
 from tests.support.oms_command import oms_here
 
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(240)]
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGE = (ROOT / "docs/extending.md").read_text("utf-8")
+# The page's example takes the first free bit and reason, which a contributor may have used since.
+PAGE = (
+    (ROOT / "docs/extending.md")
+    .read_text("utf-8")
+    .replace("1 << 14,", f"1 << {14 + len(APPENDED)},")
+    .replace(" 91", f" {max(91, max(RejectReason) + 1)}")
+)
 WALKS = dict(re.findall(r"(?ms)^## (.+?)\n(.+?)(?=^## |\Z)", PAGE))
 CODE_LINES_MAX = 20
 PLACE = re.compile(r"# (\S+), (above|below|instead of) `(.+)`\n")
 OMS = "import sys; from oms.cli.main import main; sys.argv[0] = 'oms'; main()"
+# An account's minimum is 1.00, and the orders are worth 1.00 and 0.99.
+CHECK_IN_ADVANCE = """
+from unittest.mock import Mock
+from oms.gateways.dialects.binance.filters import Measure, _exceeded_appended_limit
+from oms.messages.limits.table import APPENDED
+limits = Mock(**{row.name: 0 for row in APPENDED} | {"min_order_value": 10_000})
+for value in (10_000, 9_900):
+    breach = _exceeded_appended_limit({Measure.ORDER_VALUE: value}, Mock(), Mock(limits=limits))
+    print(breach and (breach[0].name, breach[1].limit))
+"""
 
 
 @pytest.fixture
@@ -107,6 +125,7 @@ def test_a_new_risk_check(tree):
     assert played.count("VALUE_BELOW_MIN") == 2
     [shown] = blocks("Add a risk check", "console")
     assert shown == f"$ python -m tests.scenarios.play minimum.scn\n{played}"
+    assert run(tree, "-c", CHECK_IN_ADVANCE) == "None\n('VALUE_BELOW_MIN', 10000)\n"
 
 
 @pytest.mark.usefixtures("binary_only")

@@ -54,6 +54,14 @@ class Tighter(Enum):
                 return True
 
 
+class Measure(Enum):
+    """What an appended limit is compared with, so that a gateway can check an order in advance."""
+
+    ORDER_QTY = 0
+    ORDER_VALUE = 1
+    OTHER = 2  # Only the engines check the limit, for example because it depends on other orders.
+
+
 class Home(Enum):
     """Where a value is stored, and which command sets it."""
 
@@ -84,6 +92,7 @@ class Limit(NamedTuple):
             limit is off.
         reason: The name of the `RejectReason` whose figure `limit` is this value, if the compiled
             engine should fill in that figure.
+        measure: What the value is compared with. An appended row must state it.
         home: Where the value is stored.
         flag: The name of the bit in `RiskField`, if it is not the name in capital letters.
         most: The highest stored value, if it is not the highest of the unit.
@@ -100,6 +109,7 @@ class Limit(NamedTuple):
     since: int = RULES_OLDEST
     default: int | str | None = None
     reason: str = ""
+    measure: Measure | None = None
     home: Home = Home.LIMITS
     flag: str = ""
     most: int = 0

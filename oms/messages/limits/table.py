@@ -11,7 +11,7 @@ from typing import Final
 from oms.bounds import ORDER_RATE_MAX
 from oms.messages import rule_versions
 from oms.messages.enums import DayLimit, DaySetting
-from oms.messages.limits.row import I64_MAX, Home, Limit, Tighter, Unit, mask_of
+from oms.messages.limits.row import I64_MAX, Home, Limit, Measure, Tighter, Unit, mask_of
 
 # fmt: off
 # These rows have fixed places in the records, the views and the snapshots.
@@ -124,6 +124,9 @@ def check_appended(rows: Sequence[Limit]) -> None:
             ),
             "Tighter.LOWER_UNLESS_0 or Tighter.HIGHER, because 0 turns it off": (
                 row.tighter in (Tighter.LOWER_UNLESS_0, Tighter.HIGHER)
+            ),
+            "a `measure`, and a `reason` unless the measure is Measure.OTHER": (
+                row.measure is Measure.OTHER or bool(row.measure and row.reason)
             ),
             "Home.LIMITS, without sessions": row.home is Home.LIMITS and not row.is_of_sessions,
             "Unit.SWITCH instead of Unit.BAN": row.unit is not Unit.BAN,

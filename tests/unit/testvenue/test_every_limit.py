@@ -13,7 +13,7 @@ from oms.config import AccountLimitsConfig, CapacityConfig, RiskConfig
 from oms.gateways.api.names import Names
 from oms.gateways.http.admin import settings
 from oms.messages.limits import table
-from oms.messages.limits.row import Home, Limit, Tighter, Unit
+from oms.messages.limits.row import Home, Limit, Measure, Tighter, Unit
 from scripts.reference import limit_fields
 from tests.unit.testvenue.test_reset import CONFIG, EngineVenue
 
@@ -105,7 +105,15 @@ def test_a_scenario_shows_the_rejection_of_each_appended_limit() -> None:
         assert any(f"{row.key}=" in text and row.reason in text for text in texts), row.name
 
 
-VALID = Limit("max_lots", 1 << 14, Unit.COUNT, Tighter.LOWER_UNLESS_0, "The lots.", since=15)
+VALID = Limit(
+    "max_lots",
+    1 << 14,
+    Unit.COUNT,
+    Tighter.LOWER_UNLESS_0,
+    "The lots.",
+    since=15,
+    measure=Measure.OTHER,
+)
 
 
 @pytest.mark.parametrize(
@@ -116,6 +124,8 @@ VALID = Limit("max_lots", 1 << 14, Unit.COUNT, Tighter.LOWER_UNLESS_0, "The lots
         {"since": 4},
         {"since": 1_000},
         {"tighter": Tighter.LOWER},
+        {"measure": None},
+        {"measure": Measure.ORDER_QTY},  # It lacks a reason.
         {"home": Home.DAY},
         {"is_of_sessions": True},
         {"unit": Unit.BAN},
