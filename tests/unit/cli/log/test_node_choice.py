@@ -26,7 +26,7 @@ from oms.venue.replication import snapshot_file
 from oms.venue.replication.journal import DiskJournal
 from tests.support.node_parts import CLUSTER_ID, NOW_NS
 from tests.support.raft_cluster import raise_fatal
-from tests.unit.cli.test_log_events import TODAY, TOMORROW, Day, trade, use_stopped_nodes
+from tests.unit.cli.log.test_log_events import TODAY, TOMORROW, Day, trade, use_stopped_nodes
 
 
 def node(path, *, is_behind):

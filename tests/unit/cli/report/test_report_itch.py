@@ -21,7 +21,7 @@ from oms.venue.node.engine import make_engine
 from tests.support.itch_book import BODIES, ItchBook, messages
 from tests.support.page_examples import shown_text
 
-PAGE = Path(__file__).resolve().parents[3] / "docs/protocols/market_data.md"
+PAGE = Path(__file__).resolve().parents[4] / "docs/protocols/market_data.md"
 
 FIRST_DAY, SECOND_DAY = "2026-01-05", "2026-01-06"
 NEW_YORK_NS = 5 * 3_600 * 10**9  # itch-book counts from its midnight, the lab from UTC's

@@ -17,7 +17,7 @@ from oms.messages.links import link_policy
 from oms.venue.link.directory import DirectoryIndex
 from oms.venue.node.recovery.snapshot_shelf import NodeFolder
 from tests.support.node_parts import GATEWAY, NOW_NS, order
-from tests.unit.cli.test_log_events import TODAY, TOMORROW, Day, use_stopped_nodes
+from tests.unit.cli.log.test_log_events import TODAY, TOMORROW, Day, use_stopped_nodes
 
 SESSION, READER = 3, 4
 USER = 2
