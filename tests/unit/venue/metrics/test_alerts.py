@@ -10,7 +10,7 @@ import pytest
 from tests.support.prometheus import program
 
 HERE = Path(__file__).parent
-RULES = HERE.parents[2] / "config" / "monitoring" / "quorate.rules.yml"
+RULES = HERE.parents[3] / "config" / "monitoring" / "quorate.rules.yml"
 CASES = (HERE / "alerts.yml", HERE / "daily_alerts.yml")
 
 
@@ -27,7 +27,7 @@ def test_alerts(words: tuple[str, ...]) -> None:
 
 
 def test_the_manuals_query_gives_the_share_of_the_general_path(tmp_path):
-    page = (HERE.parents[2] / "docs" / "reference" / "metrics.md").read_text("utf-8")
+    page = (HERE.parents[3] / "docs" / "reference" / "metrics.md").read_text("utf-8")
     [query] = re.findall(r"```promql\n(.*?)```", page, re.DOTALL)
     series = [
         {"series": f'quorate_gateway_orders_total{{job="f1", path="{path}"}}', "values": values}
@@ -46,7 +46,7 @@ def test_the_manuals_query_gives_the_share_of_the_general_path(tmp_path):
 
 def test_no_example_uses_the_port_of_a_prometheus_exporter():
     """Exporters have registered the ports from 9100 to 9999."""
-    root = HERE.parents[2]
+    root = HERE.parents[3]
     patterns = ("README.md", "docs/**/*.md", "config/**/*.*ml", "examples/compose.*")
     example = re.compile(r"""metrics(?: =)? "?(?:\S+:)?9[1-9]\d\d\b""")
     files = [file for pattern in patterns for file in root.glob(pattern)]
