@@ -1,7 +1,7 @@
 """The header of a log that `Market.save` writes: its length, its checksums and its description.
 
 Every reader of a log file calls `read_header` first, so that none uses a damaged file. Raw exports
-and logs of releases up to 0.34.3 have no header. docs/reference/saved-logs.md has the layout.
+and logs of releases up to 0.34.3 have no header. README.md has the layout.
 """
 
 import os
