@@ -22,7 +22,7 @@ _LIMITS: Final = (
     (resource.RLIMIT_DATA, "data segment", "ulimit -d"),
 )
 _FIELDS_OF_MEMORY_INFO: Final = {resource.RLIMIT_AS: "vms", resource.RLIMIT_DATA: "data"}
-_READ: Final = "docs/reference/backtest-resources.md, Memory"
+_READ: Final = "docs/backtest-speed.md, Memory"
 _LACK: Final = "not enough memory"
 _ABANDONED: Final = "this market cannot be used, because it ran out of memory while it was changing"
 # Libraries report a lack of memory with these texts, in exceptions of other types.

@@ -11,7 +11,7 @@ import pytest
 pytestmark = [pytest.mark.integration, pytest.mark.timeout(180)]
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGES = ("fix-testing", "reference/fix-test-settings", "reference/fix-example-engine")
+PAGES = ("fix-testing", "reference/fix-test-settings")
 TEXT = "\n".join((ROOT / "docs" / f"{name}.md").read_text(encoding="utf-8") for name in PAGES)
 SAVE_SETTINGS = """
 from pathlib import Path

@@ -32,8 +32,6 @@ PAGES = (
     "instruments",
     "corporate-actions",
     "reference/admin-operations",
-    "reference/risk-controls",
-    "reference/trader-import",
     "trading-days",
     "reference/trading-schedule",
     "configuration",
@@ -43,9 +41,11 @@ PAGES = (
 )
 TOML_BLOCK = re.compile(r"^ *```toml\n(.+?)^ *```", re.MULTILINE | re.DOTALL)
 NAME_ONLY = re.compile(r"oms( [a-z][a-z-]*)+")
-NOT_RUN = {  # These would reset the venue, or are named without the options they need.
+NOT_RUN = {  # These would reset the venue, or lack the options or the clock step that they need.
     "oms admin reset",
     "oms admin set-risk",
+    "oms cluster accept-time",
+    "oms cluster init",
     "oms replay",
     "oms report order",
     "oms why",

@@ -92,7 +92,7 @@ def _require_right_schedule(record: Reopening, schedule: Path, *, has_manual_day
             " change",
             do="run `oms admin timetable set FILE` with timetable.toml from the former operator's"
             " directory, or add --manual-days if the venue had no schedule",
-            read="docs/reference/restores.md, Reopening the market",
+            read="docs/reference/backups.md, Reopening the market",
         )
 
 

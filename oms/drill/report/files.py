@@ -1,4 +1,4 @@
-"""Writes `report.json`, `junit.xml` and `report.html` (docs/reference/drill-output.md, Reports)."""
+"""Writes `report.json`, `junit.xml` and `report.html` (docs/reference/drill-rules.md, Reports)."""
 
 import json
 from pathlib import Path

@@ -1,7 +1,7 @@
 """Finds the requests that a real broker might have served, but the drill's venue could not.
 
 A program with such a request has not made its usual decision, even if it has traded something else.
-Its drill can therefore fail, but cannot pass (docs/reference/drill-output.md, Obstacles).
+Its drill can therefore fail, but cannot pass (docs/reference/drill-rules.md, Obstacles).
 """
 
 import re

@@ -1,7 +1,7 @@
 """An account's position and the controls that apply to it.
 
 A limit has up to three sources: the default, an administrator and a risk officer. The record keeps
-them apart, and derives the value in force (docs/reference/risk-controls.md, Default limits).
+them apart, and derives the value in force (docs/reference/admin-operations.md, Default limits).
 """
 
 from math import inf
