@@ -99,7 +99,7 @@ def test_near_the_limit_a_csv_file_is_read_without_pyarrow(tmp_path):
     program = """
 import sys
 from oms.lab import Market
-from oms.replay import csv_source
+from oms.replay.tables import csv_source
 from tests.unit.lab.short_of_memory import MIB, limited
 csv_source.ARROW_CHARACTERS_MIN = 0
 for free_bytes in 500 * MIB, 5_000 * MIB:

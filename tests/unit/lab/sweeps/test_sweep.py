@@ -23,7 +23,7 @@ from oms.runtime.children import child_environment
 
 PROGRAM = """
 import os, sys, threading, time
-from oms.lab.backtest import workers
+from oms.lab.sweeps import workers
 from oms.lab import Market
 
 if sys.argv[1] == "spawn":

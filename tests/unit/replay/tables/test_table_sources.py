@@ -106,7 +106,8 @@ def test_pyarrow_parses_a_clean_file_without_the_other_parsers(tmp_path, monkeyp
 def test_only_a_large_file_imports_pyarrow_and_no_file_imports_pandas(tmp_path):
     program = """
 import pathlib, sys
-from oms.replay import csv_source, recording
+from oms.replay import recording
+from oms.replay.tables import csv_source
 for csv_source.ARROW_CHARACTERS_MIN in (csv_source.ARROW_CHARACTERS_MIN, 100):
     recording.read(pathlib.Path(sys.argv[1]))
     print("pyarrow" in sys.modules, "pandas" in sys.modules)

@@ -28,7 +28,7 @@ TRADES = 40
 KILLED = f"""
 import contextlib, signal, sys
 from oms.cli import progress
-from oms.venue.history import projector
+from oms.venue.history.writing import projector
 
 @contextlib.contextmanager
 def killing(title, unit, **options):
