@@ -26,7 +26,8 @@ KNOWN_SETTINGS = {
 
 def parameters(command):
     command = resolved(command)
-    context = command.context_class(command)
+    # A command keeps the help option of its first context, so the names must be those of `oms`.
+    context = command.context_class(command, **app.info.context_settings)
     yield from ((context, parameter) for parameter in command.params)
     for subcommand in getattr(command, "commands", {}).values():
         yield from parameters(subcommand)
