@@ -4,6 +4,9 @@
 -- Names that end in _e4 are whole numbers of 0.0001: prices, quantities, shares and money alike, so
 -- that sums are exact. Names that end in _ns are nanoseconds since 1970, UTC. Keys are positions in
 -- the log: tables that are made anew have the same ones. trading_date is yyyymmdd.
+--
+-- Each database stores the comments inside a statement, so their text does not change. The files
+-- that they name in oms/history are in oms/venue/history.
 
 -- How far the tables are: one row.
 CREATE TABLE progress (
@@ -118,7 +121,7 @@ CREATE TABLE kinds (
   is_asked_for INTEGER NOT NULL,  -- of fills: 1: by a request of the order's own session
   has_entry INTEGER NOT NULL,  -- 1: the order's row tells its acceptance, event_rows does not
   has_end INTEGER NOT NULL,  -- 1: the order's row tells its cancel, event_rows does not
-  standing BLOB NOT NULL  -- all else of the order, for programs: oms/venue/history/standings.py
+  standing BLOB NOT NULL  -- all else of the order, for programs: oms/history/standings.py
 ) STRICT;
 
 -- The capacity and the parties of the orders of one kind.
@@ -428,7 +431,7 @@ CREATE INDEX process_log_by_time ON process_log (time_ns, process, ends_at);
 -- What each table's rows add up to: `oms report check` finds one that was changed since.
 CREATE TABLE sums (
   name TEXT PRIMARY KEY,  -- the table
-  sum INTEGER NOT NULL  -- of each row's CRC-32, as oms/venue/history/store.py reckons it
+  sum INTEGER NOT NULL  -- of each row's CRC-32, as oms/history/store.py reckons it
 ) STRICT, WITHOUT ROWID;
 INSERT INTO sums SELECT name, 0 FROM sqlite_schema
   WHERE type = 'table' AND name NOT IN ('state_rows', 'sums');
@@ -460,7 +463,7 @@ CREATE VIEW orders (
   changed_ns,  -- when something happened to it last
   fee_account_id,  -- the account that gets its fees; 0: it pays none
   public_id,  -- its number in market data; 0: that is order_id
-  standing  -- what no other column tells, for programs: oms/venue/history/standings.py
+  standing  -- what no other column tells, for programs: oms/history/standings.py
 ) AS
 SELECT o.first_seq, o.order_id, d.trading_date, o.account_id, o.instrument_id, o.session_id,
   o.user_ref_num, o.client_order_id, k.side, k.ord_type, k.time_in_force, o.price_e4,
