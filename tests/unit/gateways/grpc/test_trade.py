@@ -439,7 +439,7 @@ def test_a_follower_serves_only_a_long_replay(monkeypatch, long_from, node_id):
 @pytest.mark.parametrize(
     ("name", "value", "why"),
     [
-        ("api.outbox.SEND_BUFFER_BYTES_MAX", 0, End.TOO_SLOW),
+        ("api.streams.outbox.SEND_BUFFER_BYTES_MAX", 0, End.TOO_SLOW),
         ("grpc.session_call.event_of", None, End.FAULT),
     ],
 )
