@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import re
 import subprocess
 from pathlib import Path
 
@@ -143,7 +144,8 @@ def follow_the_first_schedule(machine):
     machine.call(f"cat > /tmp/halted.toml <<'END'\n{ALWAYS_HALTED}\nEND\n")
     machine.call(f"oms admin timetable set /tmp/halted.toml --data '{DATA}'")
     status = f"oms cluster status --data '{DATA}'"
-    machine.until(lambda: "CONTINUOUS" not in machine.call(status), "the end of trading")
+    all_halted = re.compile(r"instruments: \d+ HALTED;")
+    machine.until(lambda: all_halted.search(machine.call(status)), "the end of trading")
     machine.until(lambda: is_well(machine), "a venue that follows its schedule")
 
 
