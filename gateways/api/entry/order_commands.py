@@ -135,7 +135,7 @@ class OrderCommands:
         translate.check_price_change(change, state)
         if not change.client_order_id and await self._changes_nothing(asker, state, change, view):
             return describe.order(state, self._names()), False
-        if state.ord_type == OrdType.TRAILING_STOP_LIMIT:  # Its limit has moved without an event.
+        if state.ord_type == OrdType.TRAILING_STOP_LIMIT:  # The limit has moved without an event.
             await self._live_orders.follow(states, [state], within_s=c.ENTER_WITHIN_MS / 1_000)
         request = translate.replace_order(change, state, self._names())
         problem = await self._checks.problem(request, state.account_id, view, state)

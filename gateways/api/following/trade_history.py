@@ -443,7 +443,7 @@ class TradeHistory:
 
         def connect_and_read() -> _T:
             with closing(self._past_days.connect(is_snapshot=True)) as db:
-                if last_event_seq(db) < min_seq:  # It is being rebuilt.
+                if last_event_seq(db) < min_seq:  # The database is being rebuilt.
                     raise Refusal("NOT_YET", _BEHIND)
                 return read(db)
 

@@ -26,4 +26,4 @@ class DayParts(NamedTuple):
     units: Units
     terms: tuple[Terms, ...]
     timelines: Mapping[int, Timeline] | None = None
-    description: Description | None = None  # It also has the terms of the other instruments.
+    description: Description | None = None  # The description covers all instruments.

@@ -29,7 +29,7 @@ from oms.lab.sweeps.strategy_fingerprint import (
 )
 from oms.lab.sweeps.strategy_variables import UNSET, UserCode, Variable, is_constant
 from oms.lab.sweeps.user_modules import MAIN_MODULES, adopt_packages, imported_user_modules
-lazy from oms.lab.sweeps.shipping.code_pickler import CodePickler  # It needs cloudpickle.
+lazy from oms.lab.sweeps.shipping.code_pickler import CodePickler  # Needs cloudpickle.
 
 # The module and the name of a global, or the place of an object within one.
 Reference = tuple[str, str] | Place

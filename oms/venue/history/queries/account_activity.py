@@ -44,7 +44,7 @@ class StoredRange(NamedTuple):
     account_id: int
     first_ns: int
     last_ns: int
-    direction: int  # It is 1 for the oldest first, and -1 for the newest first.
+    direction: int  # 1 lists the oldest first, and -1 the newest first.
     before_seq: int  # The gateway itself has the fills from this event on.
 
 

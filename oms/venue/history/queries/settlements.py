@@ -65,7 +65,7 @@ class SettledFraction(NamedTuple):
 
     time_ns: int
     instrument_id: int
-    qty: Fraction  # It is in the split's new shares.
+    qty: Fraction  # The quantity is in the split's new shares.
     payment: int
 
 
