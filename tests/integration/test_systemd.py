@@ -146,7 +146,9 @@ def follow_the_first_schedule(machine):
     status = f"oms cluster status --data '{DATA}'"
     all_halted = re.compile(r"instruments: \d+ HALTED;")
     machine.until(lambda: all_halted.search(machine.call(status)), "the end of trading")
-    machine.until(lambda: is_well(machine), "a venue that follows its schedule")
+    health = f"oms cluster health --data '{DATA}'"
+    halted = re.compile(r"healthy\ntrading is still halted in [^\n]+\n")
+    machine.until(lambda: halted.fullmatch(machine.call(health)), "a venue that is healthy")
 
 
 def grow(machine):
