@@ -1,4 +1,4 @@
-"""Decides from OrigSendingTime (122) whether a resent request can be from an earlier trading day.
+"""Decides from its timestamps whether a resent request can be from an earlier trading day.
 
 `translate.py` calls this module, which is pure. The time is that of the client's clock, which may
 be ahead of the venue's, so a request from just after the day's start can belong to either day.
@@ -33,6 +33,16 @@ def is_of_either_day(message: Mapping[bytes, bytes], day_began_ns: int) -> bool:
     first_ns = _first_sent_ns(message)
     # One second is added, because `day_began_ns` is rounded down to a second.
     return first_ns is not None and 0 <= first_ns - day_began_ns < CLOCKS_APART_NS + 10**9
+
+
+def may_be_todays(message: Mapping[bytes, bytes], day_began_ns: int) -> bool:
+    """Return whether TransactTime (60) leaves open that a request was created on this trading day.
+
+    A client may reuse yesterday's ClOrdID for an equal request, but it may also give a resend a new
+    TransactTime. The two cases look the same.
+    """
+    created_ns = read_time(message.get(b"60", b""))
+    return created_ns is None or created_ns >= day_began_ns
 
 
 def _first_sent_ns(message: Mapping[bytes, bytes]) -> int | None:

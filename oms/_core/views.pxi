@@ -151,7 +151,16 @@ cdef object _instrument_view(State* state, uint32_t instrument_id):
         halt_rank=call.halt_rank,
         phase_without_kill=instrument.phase if is_masked(state, instrument) else 0,
         phase_after_auction=call.delayed_phase,
+        halted_auction=_halted_auction(instrument, call),
     )
+
+
+cdef uint8_t _halted_auction(const Instrument* instrument, const Call* call) noexcept:
+    if instrument.phase != PHASE_HALTED and instrument.phase != PHASE_CANCEL_ONLY:
+        return 0
+    if call.first_for[0]:
+        return PHASE_OPENING_AUCTION
+    return PHASE_CLOSING_AUCTION if call.first_for[1] else 0
 
 
 cdef object _tick_table_view(State* state, uint32_t table_id):

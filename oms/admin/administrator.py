@@ -1016,6 +1016,7 @@ class Administrator(Performer):
         ],
         *,
         seconds: float = 0.0,
+        abandon_auction: bool = False,
     ) -> Result:
         """Set the trading phase of one instrument or of all.
 
@@ -1030,11 +1031,17 @@ class Administrator(Performer):
                 CLOSING_AUCTION, HALTED, CANCEL_ONLY or CLOSED.
             seconds: End the auction automatically after this many seconds (0: at the next phase
                 change).
+            abandon_auction: Allow canceling a halted auction's orders.
 
         Returns:
             The `Result`.
         """
-        values = {"symbol": symbol, "phase": phase, "seconds": seconds}
+        values = {
+            "symbol": symbol,
+            "phase": phase,
+            "seconds": seconds,
+            "abandon_auction": abandon_auction,
+        }
         return self._perform(SetPhase, values)
 
     def start_day(self, *, date: str | None = None) -> DayStarted:
@@ -1183,23 +1190,24 @@ class Administrator(Performer):
         }
         return self._perform(SetInstrument, values)
 
-    def set_decimals(self, symbol: str, decimals: int) -> Result:
+    def set_decimals(self, symbol: str, decimals: int, *, loosen_limits: bool = False) -> Result:
         """Set the number of decimal places of quantities.
 
         Prices then have 4 minus this number of decimal places. The instrument must be halted or
         closed, and must have no open orders and no tick table. Positions and prices keep their
-        value. Quantity limits are not converted and count the new smallest unit, so set them again.
+        value. Quantity limits count the new smallest unit.
 
         The equivalent command is `oms admin instrument scales`.
 
         Args:
             symbol: The instrument's symbol.
             decimals: The number of decimal places of quantities. Prices have 4 minus this number.
+            loosen_limits: Allow fewer decimal places, which loosen quantity limits.
 
         Returns:
             The `Result`.
         """
-        values = {"symbol": symbol, "decimals": decimals}
+        values = {"symbol": symbol, "decimals": decimals, "loosen_limits": loosen_limits}
         return self._perform(SetDecimals, values)
 
     def set_last_price(self, symbol: str, price: str | int | Decimal) -> Result:

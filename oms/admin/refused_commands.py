@@ -9,7 +9,13 @@ import msgspec
 
 from oms.admin.new_names import ALL
 from oms.admin.trading_day import next_trading_day
-from oms.bounds import FEE_SCHEDULES_MAX, MATCHES_MAX, TICK_TABLES_MAX
+from oms.bounds import (
+    BUST_REPLAY_MAX,
+    BUST_TRADES_MAX,
+    FEE_SCHEDULES_MAX,
+    MATCHES_MAX,
+    TICK_TABLES_MAX,
+)
 from oms.messages import admin_commands as ac
 from oms.messages import views
 from oms.messages.capacities import key_of
@@ -107,6 +113,11 @@ _FIELDS: Final = {  # more about a wrong value than the field's name
     "rate": "must be in range, and must be 1 for the first currency",
     "call_ns": "the duration must be in range, and is only allowed for an auction phase",
     "amount": "must not be 0, and must not exceed what an account or the venue can hold",
+    "match_id": (
+        f"more than {BUST_TRADES_MAX:,} trades of its instrument, or {BUST_REPLAY_MAX:,} deposits,"
+        " withdrawals and transfers of shares, have followed the trade, so costs and profits cannot"
+        " be corrected; return its cash and shares with `oms admin transfer`"
+    ),
     "cost": "must be in range, and is not allowed for a withdrawal",
     "to_account_id": "must differ from the source account, and is only allowed for a transfer",
 }

@@ -16,7 +16,7 @@ class Uncorrected(IntFlag):
     """Why costs, profits or daily losses after a bust may differ from those without the trade."""
 
     # More than BUST_REPLAY_MAX trades and movements have followed the busted trade, or the trade
-    # predates rule version 9.
+    # predates rule version 9. From version 15 on, a bust that cannot be replayed is rejected.
     TOO_OLD = 1
     UNRECORDED_CHANGE = 2  # A position has changed in a way that the engine has not recorded.
     UNRECORDED_SETTING = 4  # The engine has not recorded how the daily loss was measured.

@@ -50,6 +50,8 @@ class InstrumentView(msgspec.Struct, frozen=True, array_like=True):
     halt_rank: int = 0  # HaltRank
     phase_without_kill: int = 0  # The phase that a kill switch shows as HALTED, or 0.
     phase_after_auction: int = 0  # The phase that an extension of the auction has delayed, or 0.
+    # The auction whose orders are in the book of a halted instrument, or 0.
+    halted_auction: int = 0
 
     def __eq__(self, other: object) -> bool:
         """Compare only the present state, so that an instrument equals itself after a reset."""
@@ -71,6 +73,7 @@ class InstrumentView(msgspec.Struct, frozen=True, array_like=True):
             has_auction_end=False,
             band_bps=None,
             halt_rank=0,
+            halted_auction=0,
         )
         return msgspec.structs.astuple(present)
 

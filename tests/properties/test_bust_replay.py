@@ -22,6 +22,7 @@ from oms.messages.enums import (
 )
 from oms.messages.event_records import unpack_events
 from oms.messages.packing import pack_batch
+from oms.messages.rule_versions import RULES_EXACT_BUSTS
 from tests.properties.naive_ledger import NaiveLedger
 from tests.support.seeds import seed_of_this_run
 from tests.unit._core.test_acts import OWNER, TRADER, Both
@@ -269,6 +270,24 @@ def test_movements_count_toward_the_bound(deposits, uncorrected, position):
     desk = Desk()
     match_id = desk.trade(1, 2, 1, 120_000)
     desk.trade(1, 2, 1, 80_000)
+    deposit_many(desk, deposits)
+    desk.restart()
+    assert (desk.bust(match_id), desk.position(1)) == (uncorrected, position)
+
+
+def test_a_bust_is_rejected_if_a_later_movement_is_forgotten():
+    desk = Desk(RULES_EXACT_BUSTS)
+    first = desk.trade(1, 2, 1, 120_000)
+    desk.move(0, 3, 1, instrument=2)
+    second = desk.trade(1, 2, 1, 80_000)
+    desk.trade(1, 2, 1, 100_000)
+    deposit_many(desk, BUST_REPLAY_MAX)
+    desk.apply(ac.BustTrade(*desk.sign(OWNER), first))
+    assert desk.events[-1].kind == EventKind.ADMIN_REJECTED
+    assert (desk.bust(second), desk.position(1)) == (0, (2, 220_000, 0))
+
+
+def deposit_many(desk, deposits):
     for first in range(0, deposits, 1_000):
         count = min(1_000, deposits - first)
         commands = [ac.DepositShares(*desk.sign(OWNER), 3, 2, 1) for _ in range(count)]
@@ -276,5 +295,3 @@ def test_movements_count_toward_the_bound(deposits, uncorrected, position):
         for engine in desk.engines:  # A digest after each of these entries would be slow.
             engine.apply(desk.index, pack_batch(START_NS + desk.index, commands))
             assert unpack_events(engine.events())[-1].kind == EventKind.ADMIN_APPLIED
-    desk.restart()
-    assert (desk.bust(match_id), desk.position(1)) == (uncorrected, position)

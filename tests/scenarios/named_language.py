@@ -28,7 +28,7 @@ def parse_named(
         request = request[2:]
     name = {
         "client_order_id": _id(client_order_id),
-        "options": NameOption.ANSWERS_REPEAT if options.pop("repeat", "") else 0,
+        "options": NameOption(int(options.pop("repeat", "0"))),
         "msg_seq": int(options.pop("msg", "0")),
         "asker_session_id": asker_session_id,
         "enter_before_ns": _time(options.pop("before", "0")),

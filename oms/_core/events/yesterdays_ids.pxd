@@ -60,3 +60,10 @@ cdef inline void free_for_reuse(
     if place:
         # The entry stays in its hash chain, because the hash uses only `key[0]`.
         names.names[place].key[1] ^= place
+
+
+cdef inline bint may_be_todays(const State* state, uint8_t options) noexcept nogil:
+    """Whether a request that equals one of the previous day may nevertheless be a new request."""
+    return (options & NAME_OPTION_MAY_BE_TODAYS) != 0 and (
+        state.numbers.rule_version >= RULES_REUSED_IDS
+    )

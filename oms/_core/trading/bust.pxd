@@ -19,10 +19,10 @@ from oms._core.state.day_usage cimport skip_realised
 from oms._core.state.directory cimport Instrument
 from oms._core.state.ledger cimport Account, ledger_pay, position_find
 from oms._core.state.order_names cimport NAME_HAD_ECHO, NAME_SAYS_TERMS, OrderName, Standing
-from oms._core.state.state cimport State, add_event
+from oms._core.state.state cimport State, add_event, bad
 from oms._core.state.state_parts cimport TradeRecord, TradeSide
 from oms._core.state.trades cimport link_of_fill, side_place, trade_find
-from oms._core.trading.bust_replay cimport UNCORRECTED_TOO_OLD, replay_without
+from oms._core.trading.bust_replay cimport UNCORRECTED_TOO_OLD, can_replay, replay_without
 from oms._core.trading.cost_replay cimport is_replayable, take_side_out
 from oms._core.trading.day_basis cimport book_day_bust
 from oms._core.trading.last_price cimport take_price_back
@@ -151,6 +151,7 @@ cdef inline void lead_by_last_name(
 
 cdef inline uint8_t apply_bust_trade(State* state, const CommandRecord* command) noexcept nogil:
     cdef TradeRecord* trade = trade_find(state, (<const BustRecord*>command).match_id)
+    cdef bint is_exact = state.numbers.rule_version >= RULES_EXACT_BUSTS
     cdef bint is_replayed = False
     cdef EventRecord* event
     rare()
@@ -158,9 +159,11 @@ cdef inline uint8_t apply_bust_trade(State* state, const CommandRecord* command)
         return REJECT_UNKNOWN_ID
     if trade.is_busted:
         return REJECT_ALREADY_BUSTED
+    if is_exact and not can_replay(state, trade):
+        return bad(state, &(<const BustRecord*>command).match_id)
     trade.is_busted = 1
     if state.numbers.rule_version >= RULES_BUST_REPLAY:
-        is_replayed = is_replayable(state, trade)
+        is_replayed = is_exact or is_replayable(state, trade)
         state.uncorrected = replay_without(state, trade) if is_replayed else UNCORRECTED_TOO_OLD
     return_side(state, trade, 0, is_replayed)
     return_side(state, trade, 1, is_replayed)

@@ -49,6 +49,25 @@ cdef struct Replay:
     uint8_t uncorrected
 
 
+cdef inline bint can_replay(const State* state, const TradeRecord* busted) noexcept nogil:
+    """Whether all that has followed a trade is recorded, and can be replayed in one entry."""
+    cdef uint32_t earlier = movements_before(&state.movements, busted.match_id)
+    cdef size_t place = busted.match_id % state.trades_max
+    cdef uint32_t later = 0
+    cdef uint64_t match_id
+    if not busted.has_price_before or state.movements.count - earlier > BUST_REPLAY_MAX:
+        return False
+    if state.numbers.match_id - busted.match_id <= BUST_TRADES_MAX:
+        return True
+    for match_id in range(busted.match_id + 1, state.numbers.match_id + 1):
+        place = place + 1 if place + 1 < state.trades_max else 0
+        if state.traded_instruments[place] == busted.instrument_id:
+            later += state.trades[place].match_id == match_id
+            if later > BUST_TRADES_MAX:
+                return False
+    return True
+
+
 cdef inline uint8_t replay_without(State* state, const TradeRecord* busted) noexcept nogil:
     """Correct all positions and daily losses as if the busted trade had not happened.
 

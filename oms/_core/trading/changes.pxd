@@ -50,7 +50,7 @@ from oms._core.trading.reserve cimport peak_of
 from oms._core.trading.revaluation cimport revalue
 from oms._core.trading.sliced_orders cimport wait_for_slice, waits_for_slice
 from oms._core.trading.stops cimport replace_stop
-from oms._core.trading.unchanged cimport complete_replace, unchanged_fields
+from oms._core.trading.unchanged cimport complete_replace, is_limit_unclear, unchanged_fields
 
 
 # The full paths, called through pointers so that the fast one (plain.pxd) stays small.
@@ -210,6 +210,11 @@ cdef inline void replace_found(
     ):
         amended = record[0]
         complete_replace(state, slot, &amended)
+        record = &amended
+    if UNLIKELY(order.flags & ORDER_STOP) and is_limit_unclear(state, slot, record):
+        amended = record[0]
+        amended.policy &= ~<uint16_t>POLICY_INVALID_REPLACE_CANCELS
+        amended.refuse_reason = REJECT_BAD_STOP
         record = &amended
     if UNLIKELY(order.time_in_force >= TIF_AT_THE_OPEN) and keeps_auction(state, record):
         amended = record[0]

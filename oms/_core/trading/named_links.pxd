@@ -18,7 +18,9 @@ from oms._core.events.known_names cimport (
 from oms._core.events.name_events cimport asked_echo, lead_answer, name_next
 from oms._core.events.order_events cimport command_ignored
 from oms._core.events.standing_events cimport ask_with, write_standing
-from oms._core.events.yesterdays_ids cimport end_hold, find_yesterdays, free_for_reuse
+from oms._core.events.yesterdays_ids cimport (
+    end_hold, find_yesterdays, free_for_reuse, may_be_todays,
+)
 from oms._core.layout.types cimport *
 from oms._core.state.hash cimport Hash, hash_end, hash_start, take
 from oms._core.state.order_names cimport NAME_SAYS_TERMS, OrderName, Standing
@@ -276,7 +278,9 @@ cdef inline void decide_link(State* state, LinkRequest* asked) noexcept nogil:
             asked.places[place] = find_name(state, owner, asked.names[place].client_order_id)
         known |= asked.places[place]
     if repeats_yesterdays_link(state, asked, owner) or known:
-        answer_link_again(state, asked)
+        answer_link_again(
+            state, asked, known == 0 and may_be_todays(state, asked.request.own.options)
+        )
     elif 0 < asked.request.own.enter_before_ns < state.numbers.last_timestamp:
         refuse_at(state, asked, 0, NAME_REJECT_TOO_LATE)
     elif not make_room_for(state, owner, count):
@@ -365,7 +369,9 @@ cdef inline bint is_same_link(
     return True
 
 
-cdef inline void answer_link_again(State* state, LinkRequest* asked) noexcept nogil:
+cdef inline void answer_link_again(
+    State* state, LinkRequest* asked, bint is_unclear
+) noexcept nogil:
     """Respond to linked orders of which at least one client order ID is already in use.
 
     A marked resend of the same request gets the state of each order. Any other request is rejected.
@@ -375,7 +381,7 @@ cdef inline void answer_link_again(State* state, LinkRequest* asked) noexcept no
     cdef Standing standing
     cdef uint32_t place = 0
     cdef uint32_t slot
-    if not (
+    if is_unclear or not (
         request.own.options & NAME_OPTION_ANSWERS_REPEAT
         and is_same_link(state, asked, asked.places)
     ):

@@ -113,6 +113,15 @@ cdef inline bint is_between_days(const State* state) noexcept nogil:
     )
 
 
+cdef inline bint resumes_opening(const State* state, uint32_t instrument_id) noexcept nogil:
+    """Whether an uncross follows a halt, and the book has orders for the open."""
+    cdef uint8_t phase = state.instruments[instrument_id].phase
+    return state.calls.calls[instrument_id].first_for[0] != 0 and (
+        (phase == PHASE_HALTED or phase == PHASE_CANCEL_ONLY)
+        and state.numbers.rule_version >= RULES_RESUMED_OPENING
+    )
+
+
 cdef inline void move_phase(State* state, uint32_t instrument_id, uint8_t phase) noexcept nogil:
     """Change the phase, after an uncross where one is due."""
     cdef Call* call = &state.calls.calls[instrument_id]
@@ -128,6 +137,8 @@ cdef inline void move_phase(State* state, uint32_t instrument_id, uint8_t phase)
         if is_between_days(state):
             change_phase(state, instrument_id, phase if phase == PHASE_CLOSED else PHASE_PRE_OPEN)
             return
+        if resumes_opening(state, instrument_id):
+            change_phase(state, instrument_id, PHASE_OPENING_AUCTION)
         timer_drop(&state.calls.timers, instrument_id)
         call.stage = STAGE_QUEUED
         call.next_phase = phase

@@ -86,3 +86,19 @@ cdef inline void complete_attributes(
         # The old display quantity exceeds the new order quantity, so all of the order is displayed.
         if record.display_qty > record.order_qty:
             record.display_qty = 0 if record.order_qty % lot_size else record.order_qty
+
+
+cdef inline bint is_limit_unclear(
+    const State* state, uint32_t slot, const OrderRecord* record
+) noexcept nogil:
+    """Whether a completed replace of a stop order has a new limit without a certain stop price.
+
+    The limit could be measured from the accepted stop price or from the one that has trailed.
+    """
+    cdef const Stop* stop = &state.triggers.stops[slot]
+    return (
+        stop.ord_type == TYPE_TRAILING_STOP_LIMIT and stop.price != stop.first
+        and record.price != state.pool.orders[slot].price
+        and record.stop_price == 0 and record.refuse_reason == 0
+        and state.numbers.rule_version >= RULES_TRAILED_LIMITS
+    )

@@ -318,7 +318,7 @@ class SetDecimals(Operation[Result], frozen=True, kw_only=True):
 
     Prices then have 4 minus this number of decimal places. The instrument must be halted or
     closed, and must have no open orders and no tick table. Positions and prices keep their
-    value. Quantity limits are not converted and count the new smallest unit, so set them again.
+    value. Quantity limits count the new smallest unit.
 
     Example: oms admin instrument scales ALDER 2
     """
@@ -333,13 +333,24 @@ class SetDecimals(Operation[Result], frozen=True, kw_only=True):
 
     symbol: Symbol
     decimals: Decimals
+    loosen_limits: Annotated[
+        bool, described("Allow fewer decimal places, which loosen quantity limits.")
+    ] = False
 
     def plan(self, facts: Facts) -> Plan[Result]:
-        one, decimals = facts.names.instrument(self.symbol).instrument_id, self.decimals
+        now, decimals = facts.names.instrument(self.symbol), self.decimals
+        if decimals < now.quantity_scale and not self.loosen_limits:
+            factor = 10 ** (now.quantity_scale - decimals)
+            raise wrong(
+                f"every quantity limit would allow {factor:,} times as much {self.symbol}",
+                "quantity limits count each instrument's smallest unit; lower the accounts' limits"
+                " where that is too much, and add --loosen-limits",
+                "decimals",
+            )
         return one_step(
             f"{self.symbol}: quantities have {decimals} decimal places, and prices have"
             f" {SCALE - decimals}",
-            ac.SetScales(*UNSIGNED, one, SCALE - decimals, decimals),
+            ac.SetScales(*UNSIGNED, now.instrument_id, SCALE - decimals, decimals),
             notes=_unit_notes(self.symbol, decimals),
         )
 

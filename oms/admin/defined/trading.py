@@ -22,7 +22,12 @@ from oms.messages import views
 from oms.messages.directory_parts import Also, RowSelection
 from oms.messages.enums import HaltRank, Phase, Side
 from oms.messages.records import RULES_OF_ACTS
-from oms.messages.rule_versions import RULES_AUCTION_BANDS, RULES_FINISHED_DAYS, RULES_LASTING_KEYS
+from oms.messages.rule_versions import (
+    RULES_AUCTION_BANDS,
+    RULES_FINISHED_DAYS,
+    RULES_LASTING_KEYS,
+    RULES_RESUMED_OPENING,
+)
 
 _NS_PER_S: Final = 1_000_000_000
 _SECONDS_MAX: Final = 9e9  # As nanoseconds, this still fits a command.
@@ -68,6 +73,9 @@ class SetPhase(Operation[Result], frozen=True, kw_only=True):
             flags=("--for",),
         ),
     ] = 0.0
+    abandon_auction: Annotated[bool, described("Allow canceling a halted auction's orders.")] = (
+        False
+    )
 
     def wanted(self) -> RowSelection | None:
         if self.symbol == ALL:
@@ -93,6 +101,8 @@ class SetPhase(Operation[Result], frozen=True, kw_only=True):
         is_all = self.symbol == ALL
         symbol = ALL if self.symbol == _SYMBOL_ALL else self.symbol
         one = 0 if is_all else facts.names.instrument(symbol).instrument_id
+        if not self.abandon_auction:
+            _check_halted_auctions(facts.directory, one, phase)
         notes = []
         if is_all and any(it.symbol.strip(BLANKS) == ALL for it in facts.directory.instruments):
             notes.append(
@@ -126,6 +136,34 @@ class SetPhase(Operation[Result], frozen=True, kw_only=True):
             ac.SetPhase(*UNSIGNED, one, phase, round(self.seconds * _NS_PER_S)),
             notes=notes,
         )
+
+
+def _check_halted_auctions(directory: views.Directory, instrument_id: int, phase: Phase) -> None:
+    """Reject a phase that would cancel the orders for a halted auction. Raises: InvalidField."""
+    for auction in (Phase.OPENING_AUCTION, Phase.CLOSING_AUCTION):
+        keeping = [auction, Phase.CLOSED, *halt_notes.HALTS]
+        if auction is Phase.OPENING_AUCTION:
+            keeping.append(Phase.PRE_OPEN)
+            if directory.rule_version >= RULES_RESUMED_OPENING:
+                keeping.append(Phase.CONTINUOUS)
+        halted = [
+            one
+            for one in directory.instruments
+            if one.halted_auction == auction
+            and (one.instrument_id == instrument_id if instrument_id else _follows_all(one))
+        ]
+        if halted and phase not in keeping:
+            raise wrong(
+                f"{phase.name} would cancel the orders for the halted auction of"
+                f" {halt_notes.symbols_of(halted)}",
+                f"resume the auction with `oms admin phase SYMBOL {auction.name}`, or add"
+                " --abandon-auction to cancel its orders",
+                "phase",
+            )
+
+
+def _follows_all(instrument: views.InstrumentView) -> bool:
+    return instrument.halt_rank != HaltRank.NAMED
 
 
 def _has_delisted(facts: Facts) -> bool:

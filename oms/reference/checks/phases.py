@@ -40,6 +40,15 @@ def halt_rank(venue: Venue, phase: int, rank: int) -> int:
     return rank if is_halt and venue.numbers.rule_version >= RULES_LASTING_HALTS else 0
 
 
+def halted_auction(venue: Venue, instrument: Instrument) -> int:
+    """Return the auction whose orders are in the book of a halted instrument, or 0."""
+    if instrument.phase in (Phase.HALTED, Phase.CANCEL_ONLY):
+        for time_in_force, phases in _PHASES_OF_TIME.items():
+            if venue.book(instrument.instrument_id).for_auction[time_in_force]:
+                return phases[-1]
+    return 0
+
+
 def check_phase(venue: Venue, instrument: Instrument) -> Refusal | None:
     """Why no order may enter now."""
     phase = instrument.phase

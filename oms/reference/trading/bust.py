@@ -9,7 +9,11 @@ from oms.messages.busts import Uncorrected
 from oms.messages.enums import CommandKind, EventKind, Side
 from oms.messages.event_records import LAST_PRICE_RESTORED
 from oms.messages.reasons import RejectReason
-from oms.messages.rule_versions import RULES_BUST_REPLAY, RULES_BUST_RESTORES_PRICE
+from oms.messages.rule_versions import (
+    RULES_BUST_REPLAY,
+    RULES_BUST_RESTORES_PRICE,
+    RULES_EXACT_BUSTS,
+)
 from oms.reference.events import order_sums
 from oms.reference.events.draft import Draft, executed_field
 from oms.reference.events.order_events import Events
@@ -69,10 +73,13 @@ def bust_trade(venue: Venue, events: Events, record: bytes) -> Answer:
         return RejectReason.UNKNOWN_ID, match_id
     if trade.is_busted:
         return RejectReason.ALREADY_BUSTED, match_id
+    is_exact = venue.numbers.rule_version >= RULES_EXACT_BUSTS
+    if is_exact and venue.refuses(match_id=not bust_replay.is_possible(venue, trade)):
+        return RejectReason.BAD_VALUE, match_id
     trade.is_busted = True
     is_replayed = False
     if venue.numbers.rule_version >= RULES_BUST_REPLAY:
-        is_replayed = cost_replay.is_possible(venue, trade)
+        is_replayed = is_exact or cost_replay.is_possible(venue, trade)
         events.uncorrected = (
             bust_replay.take_out(venue, trade) if is_replayed else Uncorrected.TOO_OLD
         )

@@ -10,6 +10,7 @@ the order of several busts does not matter.
 from collections import defaultdict
 from dataclasses import dataclass, field
 
+from oms.bounds import BUST_REPLAY_MAX, BUST_TRADES_MAX
 from oms.messages.busts import Uncorrected
 from oms.reference.money import Movement, MovementSide, Position, Trade, TradeSide
 from oms.reference.state import ledger, movements
@@ -39,6 +40,16 @@ class _Replayed:
     # account's last replayed trade or transfer, or None if it has not restarted.
     mark: int | None = None
     loss: int = 0  # The amount to add to the account's daily loss when the replay ends.
+
+
+def is_possible(venue: Venue, busted: Trade) -> bool:
+    """Whether all that has followed a trade is recorded, and can be replayed in one entry."""
+    later = sum(
+        one.match_id > busted.match_id and one.instrument_id == busted.instrument_id
+        for one in venue.trades.values()
+    )
+    has_movements = len(movements.after(venue, busted)) <= BUST_REPLAY_MAX
+    return busted.price_before is not None and has_movements and later <= BUST_TRADES_MAX
 
 
 def take_out(venue: Venue, busted: Trade) -> int:

@@ -121,7 +121,7 @@ def replace_found(
     if venue.is_doomed(order) or order.waits_for_slice():
         events.superfluous(session, record, RejectReason.ORDER_NOT_CANCELABLE)
         return RejectReason.ORDER_NOT_CANCELABLE
-    record = unchanged.completed(venue, order, record)
+    record = unchanged.refused_if_unclear(venue, order, unchanged.completed(venue, order, record))
     if _keeps_auction(venue, order, record):
         record = replace(record, time_in_force=order.time_in_force)
     if replace_type.stays_market(venue, order, record):

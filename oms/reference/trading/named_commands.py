@@ -43,6 +43,7 @@ from oms.messages.rule_versions import (
     RULES_FREE_IDS,
     RULES_GATEWAY_LISTS,
     RULES_PENDING_IDS,
+    RULES_REUSED_IDS,
 )
 from oms.messages.signed import CLIENT_ORDER_ID_BYTES_MAX
 from oms.reference import hashing
@@ -336,9 +337,9 @@ class Request:
         if own.client_order_id and self._venue.numbers.rule_version >= RULES_FREE_IDS:
             key, now = key_of(own.client_order_id), self._venue.now()
             self._ids.end_hold(self._owner, key, now, fingerprint=self._fingerprint)
-        slot = self._slot_of(own.client_order_id) or self._repeated_from_yesterday()
-        if slot:
-            return self._repeated(slot)
+        known = self._slot_of(own.client_order_id)
+        if slot := known or self._repeated_from_yesterday():
+            return self._repeated(slot, is_unclear=not known and may_be_todays(self._venue, own))
         if is_late:  # after the search: a repeat of a request that was in time is not late
             return self.refuse(NameReject.TOO_LATE)
         if not own.client_order_id:
@@ -370,12 +371,12 @@ class Request:
                 self._ids.keep_refused(slot, asked, self._echo)
         return outcome
 
-    def _repeated(self, slot: int) -> Outcome:
-        """Handle a known id: a repeated request gets its order's state, any other is refused."""
+    def _repeated(self, slot: int, *, is_unclear: bool) -> Outcome:
+        """Handle a known id: a certain repeat gets its order's state, any other is refused."""
         summary, name = self._ids.summary(slot), self._ids.names[slot]
         may_know = may_follow_id(self._venue, user_id=self._asker.user_id, slot=slot)
         is_same = name.fingerprint == self._fingerprint and may_know
-        if not is_same or not self._own.options & NameOption.ANSWERS_REPEAT:
+        if is_unclear or not is_same or not self._own.options & NameOption.ANSWERS_REPEAT:
             first = None
             if self._kind == CommandKind.NAMED_NEW_ORDER:
                 first = first_order(self._venue, user_id=self._asker.user_id, slot=slot)
@@ -480,6 +481,12 @@ def as_sent(
         order_qty=record.order_qty,
         reason=reason,
     )
+
+
+def may_be_todays(venue: Venue, own: OrderName) -> bool:
+    """Whether a request that equals one of the previous day may nevertheless be a new request."""
+    has_rule = venue.numbers.rule_version >= RULES_REUSED_IDS
+    return has_rule and bool(own.options & NameOption.MAY_BE_TODAYS)
 
 
 def is_visible(client_order_id: bytes) -> bool:

@@ -136,9 +136,11 @@ class _Request:
         if self._venue.numbers.rule_version >= RULES_FREE_IDS:
             for text in self._texts:
                 self._ids.end_hold(self._owner, key_of(text), now, fingerprint=self._fingerprint)
-        slots = self._repeated_from_yesterday() or self._find_slots()
+        known = self._find_slots()
+        slots = self._repeated_from_yesterday() or known
         if any(slots):
-            return self._repeated(slots)
+            is_unclear = not any(known) and named_commands.may_be_todays(self._venue, self._own)
+            return self._repeated(slots, is_unclear=is_unclear)
         if 0 < self._own.enter_before_ns < now.timestamp_ns:
             return self.refuse(0, NameReject.TOO_LATE)
         assert self._venue.capacities is not None, "no session exists before genesis"
@@ -215,13 +217,14 @@ class _Request:
             )
         return Outcome(refused.refusal.reason, 0)
 
-    def _repeated(self, slots: list[int]) -> Outcome:
+    def _repeated(self, slots: list[int], *, is_unclear: bool) -> Outcome:
         """Respond to linked orders of which at least one client order ID is already in use.
 
         A marked resend of the same request gets the state of each order. Any other request is
         rejected.
         """
-        if not self._own.options & NameOption.ANSWERS_REPEAT or not all(map(self._is_same, slots)):
+        is_resend = self._own.options & NameOption.ANSWERS_REPEAT and not is_unclear
+        if not is_resend or not all(map(self._is_same, slots)):
             self._used = slots
             first_known = next(place for place, slot in enumerate(slots) if slot)
             return self.refuse(first_known, NameReject.CLIENT_ORDER_ID_USED)

@@ -22,6 +22,7 @@ from oms.messages.rule_versions import (
     RULES_FINISHED_DAYS,
     RULES_LASTING_HALTS,
     RULES_LESS_RISK,
+    RULES_RESUMED_OPENING,
 )
 from oms.reference.books.order_book import Book
 from oms.reference.budget import Budget
@@ -159,9 +160,17 @@ def move(venue: Venue, events: Events, instrument: Instrument, phase: int) -> No
         if _is_between_days(venue):
             change(venue, events, instrument, Phase.CLOSED if is_closed else Phase.PRE_OPEN)
         else:
+            if _resumes_opening(venue, instrument):
+                change(venue, events, instrument, Phase.OPENING_AUCTION)
             _queue_uncross(venue, instrument, phase)
     else:
         change(venue, events, instrument, phase)
+
+
+def _resumes_opening(venue: Venue, instrument: Instrument) -> bool:
+    """Whether an uncross follows a halt, and the book has orders for the open."""
+    is_opening = phases.halted_auction(venue, instrument) == Phase.OPENING_AUCTION
+    return is_opening and venue.numbers.rule_version >= RULES_RESUMED_OPENING
 
 
 def _is_between_days(venue: Venue) -> bool:

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from oms.messages import rule_versions
 from oms.messages.enums import UNCHANGED_FIELDS, OrdType, Policy, TimeInForce
 from oms.messages.event_records import ASKED
+from oms.messages.reasons import RejectReason
 from oms.reference.checks import stop_terms
 from oms.reference.codes import HIDES
 from oms.reference.order import Order
@@ -66,4 +67,23 @@ def _with_attributes(venue: Venue, order: Order, record: OrderRecord) -> OrderRe
             is_odd = record.order_qty % venue.instruments[order.instrument_id - 1].lot_size
             display_qty = 0 if is_odd else record.order_qty
         record = replace(record, display_qty=display_qty, peg_offset=order.peg_offset)
+    return record
+
+
+def refused_if_unclear(venue: Venue, order: Order, record: OrderRecord) -> OrderRecord:
+    """Mark a completed replace for rejection if its new limit belongs to no certain stop price.
+
+    The limit could be measured from the accepted stop price or from the one that has trailed. The
+    rejection leaves the order open in every protocol, because the request is valid in itself.
+    """
+    if (
+        order.is_waiting()
+        and order.ord_type == OrdType.TRAILING_STOP_LIMIT
+        and order.stop_price != order.first_stop
+        and record.price != order.price
+        and not (record.stop_price or record.refuse_reason)
+        and venue.numbers.rule_version >= rule_versions.RULES_TRAILED_LIMITS
+    ):
+        policy = record.policy & ~int(Policy.INVALID_REPLACE_CANCELS)
+        return replace(record, policy=policy, refuse_reason=RejectReason.BAD_STOP)
     return record

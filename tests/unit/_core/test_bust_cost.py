@@ -1,14 +1,16 @@
 """After any busts, positions equal those of a venue in which the busted trades never happened."""
 
 from random import Random
+from unittest import mock
 
 from msgspec.structs import replace
 
 from oms._core import Engine
-from oms.bounds import BUST_REPLAY_MAX
+from oms.bounds import BUST_REPLAY_MAX, BUST_TRADES_MAX
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import Entitlement, EventKind, Protocol, Side
+from oms.messages.rule_versions import RULES_EXACT_BUSTS
 from tests.support.seeds import seed_of_this_run
 from tests.unit._core.venue import BUYER, FREE, MANY, NEVER, SELLER, TICK, Venue
 
@@ -18,7 +20,7 @@ ADMIN = 3
 class FlatVenue(Venue):
     """Both accounts begin without shares and may sell short."""
 
-    def __init__(self):
+    def __init__(self, instruments=1):
         more = [
             ac.OpenSession(*FREE, ADMIN, BUYER, 0, Protocol.ADMIN),
             ac.Grant(*FREE, BUYER, 0, Entitlement.ADMIN),
@@ -26,7 +28,12 @@ class FlatVenue(Venue):
         for account in (BUYER, SELLER):
             more.append(ac.DepositShares(*FREE, account, 1, -(1 << 40)))
             more.append(ac.SetLimits(*FREE, account, MANY, 1 << 62, MANY, MANY))
-        super().__init__(trades_max=2 * BUST_REPLAY_MAX, sessions_max=3, more=tuple(more))
+        super().__init__(
+            instruments=instruments,
+            trades_max=2 * BUST_TRADES_MAX,
+            sessions_max=3,
+            more=tuple(more),
+        )
         self.apply(c.Login(ADMIN, 1, 9))
         self.seq[ADMIN] = 0
 
@@ -39,10 +46,18 @@ class FlatVenue(Venue):
             )
         )
 
-    def bust(self, match_id):
+    def trade_many(self, count, instrument=1):
+        """BUYER buys one share at 100 ticks in each trade."""
+        for first in range(0, count, 256):
+            qty = min(256, count - first)
+            bids = [self.new(BUYER, 1, 100 * TICK, instrument=instrument) for _ in range(qty)]
+            sale = self.new(SELLER, qty, 100 * TICK, instrument=instrument)
+            self.apply(*bids, replace(sale, side=Side.SELL_SHORT))
+
+    def bust(self, match_id, outcome=EventKind.ADMIN_APPLIED):
         self.seq[ADMIN] += 1
         events = self.apply(ac.BustTrade(ADMIN, 1, self.seq[ADMIN], NEVER, match_id))
-        assert events[-1].kind == EventKind.ADMIN_APPLIED
+        assert events[-1].kind == outcome
 
     def books(self):
         accounts = (self.engine.account(account) for account in (BUYER, SELLER))
@@ -71,12 +86,28 @@ def test_busted_trades_leave_no_trace_in_cost_or_profit():
         assert venue.books() == without.books()
 
 
-def test_a_trade_that_too_many_have_followed_is_reversed_by_an_opposite_trade():
-    venue = FlatVenue()
-    for price in (120, 80, *[100] * BUST_REPLAY_MAX):
+def test_by_rules_14_a_trade_that_too_many_have_followed_is_reversed_by_an_opposite_trade():
+    with mock.patch("tests.unit._core.venue.RULES_KNOWN", RULES_EXACT_BUSTS - 1):
+        venue = FlatVenue()
+    for price in (120, 80):
         venue.trade(BUYER, SELLER, True, 1, price * TICK)
+    venue.trade_many(BUST_REPLAY_MAX)
     venue.bust(1)
     assert venue.books()[0] == (BUST_REPLAY_MAX + 1, (BUST_REPLAY_MAX + 1) * 100 * TICK, 20 * TICK)
+
+
+def test_a_bust_is_exact_or_rejected():
+    venue = FlatVenue(instruments=2)
+    for price in (70, 120, 80):
+        venue.trade(BUYER, SELLER, True, 1, price * TICK)
+    venue.trade_many(BUST_TRADES_MAX - 1)
+    venue.trade_many(5, instrument=2)  # The trades of other instruments do not count.
+    before = venue.books()
+    venue.bust(1, EventKind.ADMIN_REJECTED)
+    assert venue.books() == before
+    venue.bust(2)
+    cost = (70 + 80 + (BUST_TRADES_MAX - 1) * 100) * TICK
+    assert venue.books()[0] == (BUST_TRADES_MAX + 1, cost, 0)
 
 
 def test_a_snapshot_keeps_the_largest_position_before_a_trade():

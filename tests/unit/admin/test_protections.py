@@ -13,6 +13,7 @@ from oms.cli.gateway_add import open_sessions
 from oms.config import RiskConfig, SettingsError, UserConfig, VenueConfig, load
 from oms.config.fix import FixConfig, FixSessionConfig
 from oms.config.venue_kind import RESET_FILE
+from oms.errors import QuorateError
 from oms.lab import Market
 from oms.local import LocalVenue
 from oms.local.health.verdict import Health, NodeHealth, Verdict
@@ -259,3 +260,46 @@ def test_cancel_on_disconnect_without_a_session_for_it_is_rejected():
         admin.add_trader("LONGTRADER", cancel_on_disconnect=True)
     admin.add_user("SHORT", accounts=["HOUS"], cancel_on_disconnect=True)
     admin.add_user("WITHOUTIT", accounts=["HOUS"])
+
+
+def halted_in(auction, tif):
+    market = Market()
+    order = market.client("GUEST").enter("ALDER", "BUY", 10, None, tif=tif)
+    market.client("MAKE1").enter("ALDER", "SELL", 10, "108.10").outcome(1)
+    for phase in (auction, "HALTED"):
+        market.admin("phase", "all", phase)
+    return market, order
+
+
+@pytest.mark.parametrize("symbol", ["ALDER", "all"])
+@pytest.mark.parametrize(
+    ("auction", "tif", "canceling", "resuming"),
+    [
+        ("OPENING_AUCTION", "AT_THE_OPEN", "VOLATILITY_AUCTION", ["CONTINUOUS"]),
+        ("CLOSING_AUCTION", "AT_THE_CLOSE", "CONTINUOUS", ["CLOSING_AUCTION", "CLOSED"]),
+    ],
+)
+def test_the_orders_for_a_halted_auction_are_kept(symbol, auction, tif, canceling, resuming):
+    market, order = halted_in(auction, tif)
+    with pytest.raises(QuorateError, match="would cancel the orders for the halted auction of ALD"):
+        market.admin("phase", symbol, canceling)
+    for phase in resuming:
+        market.admin("phase", symbol, phase)
+    assert order.wait(1).name == "FILLED"
+
+
+def test_a_halted_auction_can_be_abandoned():
+    market, order = halted_in("CLOSING_AUCTION", "AT_THE_CLOSE")
+    market.admin("phase", "ALDER", "HALTED")
+    market.admin("phase", "all", "CONTINUOUS")  # This command passes ALDER by.
+    market.admin("phase", "ALDER", "CONTINUOUS", "--abandon-auction")
+    assert order.wait(1).name == "CANCELED"
+
+
+def test_fewer_decimal_places_do_not_loosen_quantity_limits_unasked():
+    market = Market()
+    market.admin("phase", "ALDER", "HALTED")
+    market.admin("instrument", "scales", "ALDER", 2)
+    with pytest.raises(QuorateError, match="limit would allow 100 times as much ALDER"):
+        market.admin("instrument", "scales", "ALDER", 0)
+    assert "have 0 decimal" in market.admin("instrument", "scales", "ALDER", 0, "--loosen-limits")

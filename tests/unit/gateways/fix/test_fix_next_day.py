@@ -64,9 +64,34 @@ def test_yesterdays_order_and_list_are_not_entered_again(version):
         me = await next_day(served, me, LAST_DATE, version)
         me.send("35=H|11=X|55=OAK|54=1", new_order("X", 100, header="97=Y|"))
         await me.expect(*["11=X 39=2 14=100 6=99"] * 2)
-        me.send(BRACKET.replace("35=E|", "35=E|97=Y|"))
+        me.send(order_list(f"{ENTRY}|{TIME}", PROFIT, STOP, header="97=Y|"))
         await me.expect("11=a1 39=C 66=L", "11=a2 151=0", "11=a3 151=0")
         await me.enter_bracket()
+
+    play(scenario, FIX)
+
+
+@pytest.mark.parametrize(("after_s", "expected"), [(-1, "150=I"), (0, "150=8 103=6")])
+def test_a_resend_that_may_be_todays_is_not_confirmed_by_yesterdays_order(after_s, expected):
+    async def scenario(served):
+        me = await Trader.log_on(served)
+        me.send(new_order("X", 100))
+        await me.expect("150=0")
+        await me.enter_bracket()
+        end_day(served)
+        await me.expect(*["151=0"] * 4)
+        me = await next_day(served, me, LAST_DATE)
+        created_s = (NOW_NS + served.venue.clock.now_ns) // 10**9 + after_s
+        created = time.strftime("60=%Y%m%d-%H:%M:%S", time.gmtime(created_s))
+        me.send(new_order("X", 100, header="97=Y|").replace(TIME, created))
+        await me.expect(f"{expected} 37=1 39=C")
+        me.send(order_list(f"{ENTRY}|{created}", PROFIT, STOP, header="97=Y|"))
+        await me.expect(*[expected] * 3)
+        me.send(order_list(ENTRY, PROFIT, STOP, header="97=Y|"))
+        await me.expect(*["150=8 103=6"] * 3)
+        for response in ("150=0", "150=I"):  # Today's own requests are recognized at any time.
+            me.send(new_order("Y", 100, header="97=Y|").replace(TIME, created))
+            await me.expect(response)
 
     play(scenario, FIX)
 

@@ -1,4 +1,4 @@
-"""A bust through REST corrects the recipients of transfers, or names what it has left."""
+"""A bust through REST corrects the recipients of transfers, or is rejected with its cause."""
 
 from oms.bounds import BUST_REPLAY_MAX
 from oms.messages import admin_commands as ac
@@ -36,7 +36,7 @@ def test_the_account_of_a_recipient_has_the_corrected_cost():
     play_administered(scenario)
 
 
-def test_the_result_names_what_is_not_corrected():
+def test_a_bust_that_cannot_correct_the_costs_is_rejected():
     async def scenario(world):
         await buy_and_transfer(world)
         for _ in range(BUST_REPLAY_MAX // 512):
@@ -47,9 +47,9 @@ def test_the_result_names_what_is_not_corrected():
             )
         world.venue.run()
         await world.caught_up()
-        for _ in range(2):  # The second request is a repeat.
-            (note,) = (await world.post("ADA", "bust", "k1", match_id=2)).body["notes"]
-            assert note.startswith("not corrected: the cost, realized profit and daily loss")
+        response = await world.post("ADA", "bust", "k1", match_id=2)
+        assert response.status == 422
+        assert "costs and profits cannot be corrected" in str(response.body)
         assert await recipients_cost(world) == 1_000
         assert (await world.post("ADA", "deposit", account="B3", amount="5")).body["notes"] == []
 
