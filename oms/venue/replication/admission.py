@@ -18,7 +18,7 @@ class Decision(Enum):
     """The next step of an empty node that may not take part in Raft yet."""
 
     WAIT = auto()
-    # A majority has never held an election, so the node takes part in founding a new venue.
+    # No member has ever held an election, so the node takes part in founding a new venue.
     FOUND = auto()
     # The venue is not new. The node must store that fact, and keep querying its peers.
     NOTE_BEGUN = auto()
@@ -75,13 +75,12 @@ class Admission:
         self._heard_when_asked.pop(peer, None)
         self._answers.pop(peer, None)
 
-    def decide(self, members: frozenset[str], *, has_begun: bool, may_hurry: bool) -> Decision:
+    def decide(self, members: frozenset[str], *, has_begun: bool) -> Decision:
         """Return whether the node must wait, may found a new venue, or may join an existing one.
 
         Args:
             members: All members, including this node.
             has_begun: Whether this node has stored that the venue is not new.
-            may_hurry: Whether a new venue may be founded without an answer from every member.
         """
         if self.has_withdrawn_keys:
             return Decision.WAIT
@@ -94,8 +93,10 @@ class Admission:
         states = [one.state for one in answers if one.state.term == self._first_term]
         if self.highest_term > self._first_term or any(one.is_joining for one in states):
             return Decision.NOTE_BEGUN
-        needed = majority if may_hurry else len(members)
-        return Decision.FOUND if 1 + len(states) >= needed else Decision.WAIT
+        # A member that has not responded may have the venue's only remaining log.
+        if self.awaited(members, has_begun=False):
+            return Decision.WAIT
+        return Decision.FOUND if 1 + len(states) >= majority else Decision.WAIT
 
     def awaited(self, members: frozenset[str], *, has_begun: bool) -> tuple[str, ...]:
         """Return the members whose response, or whose becoming a voter, could admit this node."""

@@ -31,9 +31,6 @@ from oms.venue.replication.raft_voter import RaftVoter
 
 # A node waits this long before it queries its peers again, or retries a write to a full disk.
 RETRY_S: Final = 0.05
-# Unless every member has responded, empty nodes wait this long, or two election timeouts, before
-# they found a new venue. A running node that has a log can prevent a second founding meanwhile.
-FOUNDING_PAUSE_S: Final = 1.0
 
 
 class RaftGate(RaftVoter):
@@ -52,7 +49,6 @@ class RaftGate(RaftVoter):
         self._gate_due_s = NEVER
         self._admission: Admission | None = None
         super().__init__(parts)
-        self._hurry_at_s = self._clock() + max(FOUNDING_PAUSE_S, 2 * self._timeout_s)
         if self._journal.needs_admission:
             self._admission = Admission(self._own.node_id, self.term, self._read_keys())
             self._lineage = lineage.UNRECORDED
@@ -159,9 +155,7 @@ class RaftGate(RaftVoter):
         own_id, has_begun = self._own.node_id, self._journal.is_joining
         admitted = [one for one in self._introductions.values() if one.is_admitted]
         known = [one.lineage for one in admitted]
-        decision = admission.decide(
-            self._member_ids, has_begun=has_begun, may_hurry=self._clock() >= self._hurry_at_s
-        )
+        decision = admission.decide(self._member_ids, has_begun=has_begun)
         had_another_disk = any(own_id in one.founders for one in known)
         if not has_begun and (decision is Decision.NOTE_BEGUN or had_another_disk):
             self._note_begun()

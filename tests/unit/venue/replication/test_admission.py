@@ -108,16 +108,29 @@ def test_five_nodes_admit_an_emptied_node_while_another_is_down(tmp_path):
         assert cluster.entries(emptied) == [b"first"]
 
 
-def test_a_venue_begins_without_its_third_node_which_later_gets_a_vote(hosts):
+def test_a_venue_begins_when_its_last_node_has_started(hosts):
     hosts.start("n1")
     hosts.start("n2")
-    hosts.put(b"early")
+    run_for(hosts, 2)
+    assert not has_leader(hosts)
+    assert [log.status().awaited for log in hosts.logs.values()] == [("n3",), ("n3",)]
     hosts.start("n3")
+    hosts.put(b"first")
     wait_for_votes(hosts)
-    hosts.kill(hosts.leader_name())
-    hosts.put(b"late")
-    hosts.settle()
-    assert hosts.entries("n3") == [b"early", b"late"]
+    assert hosts.entries("n3") == [b"first"]
+
+
+@pytest.mark.parametrize("count", [3, 5])
+def test_emptied_nodes_begin_no_history_while_one_disk_has_the_log(tmp_path, count):
+    with TurnedLogs(tmp_path, count) as cluster:
+        cluster.begun().kill("n1")
+        for name in cluster.names[1:]:
+            cluster.empty(name)
+        for name in cluster.names[1:]:
+            cluster.start(name)
+        run_for(cluster, 1.5)
+        assert not has_leader(cluster)
+        assert cluster.logs["n2"].status().awaited == ("n1",)
 
 
 @pytest.mark.parametrize("role", ["candidate", "leader"])
@@ -140,11 +153,16 @@ def test_an_intact_node_keeps_its_log_beside_another_history(tmp_path, has_found
         wait_for_votes(cluster.begun())
         kept = cluster.logs["n1"].status()
         cluster.kill("n1")
-        for name in "n2", "n3":
+        (tmp_path / "n1").rename(tmp_path / "first disk")
+        (tmp_path / "n1").mkdir()
+        for name in cluster.names:
             cluster.empty(name)
-        for name in "n2", "n3":
-            cluster.start(name)
+        cluster.start_all()
         cluster.put(b"other", b"history")
+        wait_for_votes(cluster)
+        cluster.kill("n1")
+        (tmp_path / "n1").rename(tmp_path / "second disk")
+        (tmp_path / "first disk").rename(tmp_path / "n1")
         intact = cluster.start("n1")
         run_for(cluster, 1)
         status = intact.status()
@@ -175,36 +193,34 @@ def test_an_emptied_majority_that_has_met_the_log_never_begins_another(hosts):
     assert not has_leader(hosts)
 
 
-def test_an_emptied_late_node_cannot_found_and_then_elect_an_outdated_log(hosts):
-    hosts.start("n1")
-    hosts.start("n2")
-    hosts.put(b"early")
-    hosts.start("n3")
-    wait_for_votes(hosts)
+def test_emptied_nodes_cannot_found_and_then_elect_an_outdated_log(hosts):
+    wait_for_votes(hosts.begun())
     hosts.kill("n1")
     hosts.put(b"acknowledged")
     for name in "n2", "n3":
         hosts.empty(name)
-    for name, seconds in ("n3", 1.2), ("n2", 0.4), ("n1", 1):  # Only n3 ends its pause in time.
+    for name, seconds in ("n3", 1.2), ("n2", 0.4), ("n1", 1):
         hosts.start(name)
         run_for(hosts, seconds)
     assert not has_leader(hosts)
-    assert hosts.logs["n1"].status().of_other_history == ("n3",)
+    assert hosts.logs["n2"].status().needs_admission
+    assert hosts.logs["n3"].status().needs_admission
 
 
 def test_the_status_of_an_unlinked_member_prevents_a_founding(hosts):
     hosts.start("n1").note_peer_term(4)
-    hosts.start("n2")
+    hosts.start_all()
     run_for(hosts, 2)
     assert not has_leader(hosts)
 
 
 def test_a_node_that_was_emptied_after_a_resize_does_not_stop_the_first_start():
     admission = Admission("n4", first_term=7)
-    for peer, term, is_joining in ("n1", 0, True), ("n2", 7, False), ("n3", 7, False):
+    for peer, term in {"n1": 0, "n2": 7, "n3": 7, "n5": 7}.items():
+        assert admission.decide(FIVE, has_begun=False) is Decision.WAIT
         admission.ask(peer)
-        admission.take(peer, PeerState(term, is_joining, b"", []))
-    assert admission.decide(FIVE, has_begun=False, may_hurry=True) is Decision.FOUND
+        admission.take(peer, PeerState(term, term == 0, b"", []))
+    assert admission.decide(FIVE, has_begun=False) is Decision.FOUND
 
 
 def test_the_vote_file_has_the_released_version_only_after_the_admission(hosts):
@@ -230,7 +246,7 @@ def test_admission_waits_for_a_candidate_that_a_witness_could_still_elect():
     def answer(peer, term, connected):
         assert admission.ask(peer)
         admission.take(peer, PeerState(term, False, members_hash(FIVE), connected))
-        return admission.decide(FIVE, has_begun=True, may_hurry=True)
+        return admission.decide(FIVE, has_begun=True)
 
     assert answer("n3", 7, ["n1"]) is Decision.WAIT
     assert answer("n4", 7, ["n1"]) is Decision.WAIT
