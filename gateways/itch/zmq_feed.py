@@ -31,6 +31,7 @@ from oms.wire.transport.topics import ITCH, parse_book
 
 QUESTIONS_MAX: Final = 8_192  # that wait; beyond: refused
 FOLLOW_WAIT_NS: Final = 5_000_000_000
+KEY_CHECK_NS: Final = 1_000_000_000  # The period of the check for keys that have left the files.
 KEY_REVOKED: Final = "this feed key was revoked: ask the operator for a new one"
 BEHIND: Final = "this gateway has not reached the requested number; use another gateway"
 _encode = msgspec.msgpack.Encoder().encode
@@ -69,6 +70,7 @@ class ZmqFeed:
         self._pair = keys.load(folder, keys.Role.GATEWAY)
         self._zap = keys.ZapHandler(self._context, folder)
         self._zap.login_of = self._login_of
+        self._keys_due_ns = 0
         self._waiting: dict[tuple[bytes, str], _Question] = {}  # by reader and topic
         self._answers: dict[tuple[str, int, bool], bytes] = {}  # by request, for all readers
         self._requests: Requests | None = None
@@ -148,8 +150,11 @@ class ZmqFeed:
 
     def tick(self) -> None:
         """Respond to the requests that may wait no longer, although no event has arrived."""
+        if (now_ns := self._clock.monotonic_ns()) >= self._keys_due_ns:
+            self._keys_due_ns = now_ns + KEY_CHECK_NS
+            self._zap.disconnect_withdrawn()
         oldest = next(iter(self._waiting.values()), None)
-        if oldest and (self._cutoff.reason or self._clock.monotonic_ns() >= oldest.until_ns):
+        if oldest and (self._cutoff.reason or now_ns >= oldest.until_ns):
             self.news()
 
     def news(self) -> None:

@@ -93,6 +93,9 @@ class FakeZap:
         self.socket = FakeSocket()
         self.places: dict[str, Connections] = {}
 
+    def disconnect_withdrawn(self) -> None:
+        """No key has a connection."""
+
     def on_readable(self) -> None:
         """Never called."""
         raise AssertionError

@@ -502,6 +502,7 @@ class Loop:
         if now_ns >= self._heartbeat_due_ns:
             self._heartbeat_due_ns = now_ns + TOPIC_HEARTBEAT_NS
             parts.feed.start_heartbeats()
+            parts.zap.disconnect_withdrawn()
         self._detect_failures(now_ns)
         if self._is_fenced:
             parts.requests.refuse_snapshots("this node is fenced, so its state must not be saved")

@@ -75,6 +75,10 @@ class NodeSockets:
         doors = Doors(*made)
         self._limit_readers(sockets.DOMAIN_FEED, doors.feed)
         self._limit_readers(sockets.DOMAIN_ROUTER, doors.router)
+        for domain, door in (sockets.DOMAIN_PULL, doors.pull), (sockets.DOMAIN_PUB, doors.pub):
+            monitor = sockets.monitor(self._context, door, domain)
+            self._made.append(monitor)
+            self.zap.unlimited[domain] = Connections(monitor, open_files_max(), lambda _count: None)
         return doors
 
     def _limit_readers(self, domain: str, door: Socket) -> None:

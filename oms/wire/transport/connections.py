@@ -61,7 +61,7 @@ class Connections:
         return not is_full
 
     def disconnect(self, fd: int, *, admitted_at: float) -> None:
-        """End a reader's connection, unless it has ended. libzmq has no call for that.
+        """End a connection, unless it has ended. libzmq has no call for that.
 
         The descriptor's number may have been reused since. libzmq reports a disconnection before
         it closes the descriptor, so the events that are read after `dup` identify the copy.
@@ -75,6 +75,17 @@ class Connections:
                 connection = socket.socket(type=BORROWED_TYPE, fileno=copy)
                 stack.callback(connection.detach)
                 connection.shutdown(socket.SHUT_RDWR)
+
+    def disconnect_admitted(self, *, first_at: float, last_at: float) -> None:
+        """End every connection that can have been admitted in a period.
+
+        libzmq does not report which connection an admission belongs to. This therefore also ends
+        the connections of other keys from that period, whose owners connect again at once.
+        """
+        self.on_readable()
+        for fd, began in list(self._open.items()):
+            if began >= first_at - HANDSHAKE_MS / 1000:
+                self.disconnect(fd, admitted_at=last_at)
 
     def _is_open(self, fd: int, admitted_at: float) -> bool:
         self.on_readable()

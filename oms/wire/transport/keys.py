@@ -284,7 +284,8 @@ class AllowedKeys:
     def __init__(self, path: Path) -> None:
         """Raises: SettingsError if a key cannot be used."""
         self._path = path
-        self._seen = times_and_sizes(path)
+        self._files = _files_of_keys(path)
+        self._seen = _times_and_sizes(self._files)
         self._published = published(path)
         self._allowed = KeyFolder(path).allowed()
 
@@ -295,9 +296,12 @@ class AllowedKeys:
         no longer listed are still removed.
         """
         with contextlib.suppress(OSError):  # The process can be out of file descriptors.
-            seen = times_and_sizes(self._path)
-            if seen != self._seen and self._read_again():
-                self._seen = seen
+            # A new file changes the directory's time, so an unchanged directory is not listed.
+            if _times_and_sizes(self._files) != self._seen:
+                files = _files_of_keys(self._path)
+                seen = _times_and_sizes(files)
+                if self._read_again():
+                    self._files, self._seen = files, seen
         return self._allowed
 
     def _read_again(self) -> bool:
@@ -315,8 +319,16 @@ class AllowedKeys:
 
 def times_and_sizes(folder: Path) -> list[tuple[int, int]]:
     """Return a value that changes when a key is published, overwritten or withdrawn."""
+    return _times_and_sizes(_files_of_keys(folder))
+
+
+def _files_of_keys(folder: Path) -> list[Path]:
+    return [folder, folder.parent / CLUSTER_FILE, *sorted(folder.glob("*.public"))]
+
+
+def _times_and_sizes(files: Sequence[Path]) -> list[tuple[int, int]]:
     stamp: list[tuple[int, int]] = []
-    for path in (folder, folder.parent / CLUSTER_FILE, *sorted(folder.glob("*.public"))):
+    for path in files:
         with contextlib.suppress(OSError):  # older venues have no such file
             found = path.stat()
             stamp.append((found.st_ctime_ns, found.st_size))
@@ -390,7 +402,8 @@ class ZapHandler:
 
     Each message of an accepted peer carries its name as `User-Id`, its connection's number
     (`connection_of`) and its key (KEY_PROPERTY). Readers are accepted up to the limits in `places`.
-    A key is checked only when a connection is opened, against the files as they are then.
+    A key is checked when a connection is opened, against the files as they are then. The owner of
+    the handler calls `disconnect_withdrawn` periodically, for keys that are removed afterwards.
     Make the handler before the first server socket of the context.
     """
 
@@ -401,6 +414,11 @@ class ZapHandler:
         self.login_of: Callable[[bytes], str | None] = lambda _: None  # name of a key in the log
         self.knows_users = True  # Until it is true, an unknown key is asked to try again.
         self.places: dict[str, Connections] = {}  # by domain
+        # These are the connections of the domains that admit no readers, and so have no limit.
+        self.unlimited: dict[str, Connections] = {}
+        # For each key of the files and each domain, these are the times of its first and its last
+        # admission.
+        self._uses: dict[tuple[bytes, str], tuple[float, float]] = {}
         self.must_wait: Callable[[str], bool] = lambda _: False  # It gets the name of a key.
         self._numbers = itertools.count(1)
         self.socket = sockets.zap(context)
@@ -408,6 +426,16 @@ class ZapHandler:
 
     def admit(self, name: str, public: str) -> None:
         self._admitted[z85.decode(public)] = name
+
+    def disconnect_withdrawn(self) -> None:
+        """End the connections of the keys that have been removed from the files."""
+        for connections in self.unlimited.values():
+            connections.on_readable()  # No loop polls these monitors.
+        allowed = self._allowed.now() if self._uses else {}
+        for key, domain in [use for use in self._uses if use[0] not in allowed]:
+            first_at, last_at = self._uses.pop((key, domain))
+            connections = self.places.get(domain) or self.unlimited[domain]
+            connections.disconnect_admitted(first_at=first_at, last_at=last_at)
 
     def on_readable(self) -> None:
         """Answer all waiting requests of libzmq."""
@@ -436,10 +464,18 @@ class ZapHandler:
         if places is not None and is_reader and (self.must_wait(name) or not places.has_room()):
             # "Temporary": no error is reported, and the other end tries again after `HANDSHAKE_MS`.
             return [version, request_id, b"300", b"no place for another reader", b"", b""]
+        if role_of(name) != Role.LOGIN and key not in self._admitted:
+            self._note_use(key, domain)
         properties = _zmtp_pair(CONNECTION_PROPERTY, str(next(self._numbers)))
         properties += _zmtp_pair(KEY_PROPERTY, key.hex())
         properties += _zmtp_pair(ADMITTED_PROPERTY, repr(time.monotonic()))
         return [version, request_id, b"200", b"OK", name.encode(), properties]
+
+    def _note_use(self, key: bytes, domain: str) -> None:
+        if connections := self.places.get(domain) or self.unlimited.get(domain):
+            connections.on_readable()  # The connection's start must be noted before its admission.
+            now = time.monotonic()
+            self._uses[key, domain] = self._uses.get((key, domain), (now, now))[0], now
 
     def close(self) -> None:
         self.socket.close(0)

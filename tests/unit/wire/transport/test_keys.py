@@ -13,6 +13,7 @@ from zmq.utils import z85
 
 from oms.config import SettingsError
 from oms.wire.transport import keys, sockets
+from oms.wire.transport.connections import Connections
 from oms.wire.transport.keys import Role, ZapHandler
 from oms.wire.transport.published_keys import FORMER
 from oms.wire.transport.sockets import Context, KeyPair, Socket
@@ -252,6 +253,31 @@ def test_a_withdrawn_key_is_rejected_without_a_restart(wire: Wire, change: str) 
     assert wire.knock(keys.load(wire.folder, "admin")) == "admin"
     assert wire.knock(pair) is None
     assert wire.zap.refused_count >= 1
+
+
+@pytest.mark.parametrize("is_limited", [True, False])
+def test_the_open_connection_of_a_withdrawn_key_is_closed(wire: Wire, *, is_limited: bool) -> None:
+    with sockets.monitor(wire.server, wire.router, "test") as monitor:
+        watched = wire.zap.places if is_limited else wire.zap.unlimited
+        watched[sockets.DOMAIN_ROUTER] = Connections(monitor, 10, print)
+        assert wire.knock(keys.load(wire.folder, "admin")) == "admin"
+        stolen, wire.dealer = wire.dealer, None
+        with stolen:
+            assert wire.knock(keys.load(wire.folder, "gateway")) == "gateway"
+            wire.zap.disconnect_withdrawn()
+            stolen.send(b"still valid")
+            assert wire.router.poll(20_000)
+            assert wire.router.recv_multipart()[-1] == b"still valid"
+
+            (wire.folder / "admin.public").unlink()
+            wire.zap.disconnect_withdrawn()
+            while not wire.zap.refused_count:  # The closed connection is opened again.
+                assert wire.zap.socket.poll(20_000)
+                wire.zap.on_readable()
+            assert not stolen.poll(0, zmq.POLLOUT)
+        wire.dealer.send(b"a later connection stays", zmq.NOBLOCK)
+        assert wire.router.poll(20_000)
+        wire.router.disable_monitor()
 
 
 def test_a_key_is_added_once_its_file_is_complete(folder: Path) -> None:
