@@ -34,14 +34,12 @@ from oms.config import SettingsError, VenueConfig, load
 from oms.config.fix import FILE_NAME as FIX_FILE
 from oms.config.fix import differing_keys
 from oms.config.fix_file import read_fix_settings
-from oms.config.venue_kind import is_test_venue
 from oms.datadir import history_on_demand, listening, paper_mark
 from oms.datadir.folder import GatewayAddress, Options, is_formatted, settings_in_force
 from oms.datadir.gateway_kinds import KINDS, new_venues_others
 from oms.datadir.processes import HISTORY, ROBOTS
 from oms.datadir.saved_passwords import LOGINS_FILE
 from oms.local import administering, pinning, releases
-from oms.local.health.clocks import duration
 from oms.local.health.redundancy import loss_findings
 from oms.local.health.releases import require_no_old_process
 from oms.local.venue import LocalVenue
@@ -435,7 +433,6 @@ def down(
     """
     one_machine.check_down(data)
     venue = LocalVenue.open(data)
-    step_ns = 0 if names or now else _refused_step_ns(venue)
     ended = up_service.stop(venue, names or (), is_killed=now)
     if ended:
         print(f"stopped {', '.join(ended)}")
@@ -443,22 +440,8 @@ def down(
         print(
             f"nothing to stop: {', '.join(names or ()) or f'the venue in {data}'} was not running"
         )
-    if step_ns:
-        print(
-            f"warning: this host's clock is {duration(step_ns)} ahead of the venue's time, and the"
-            " next start adopts it permanently; if it is wrong, correct it first"
-        )
     if up_service.starts_with_machine(data):
         print("systemd starts the venue again at the next boot; `oms up` starts it now")
-
-
-def _refused_step_ns(venue: LocalVenue) -> int:
-    """A test venue follows its clock, and is stopped too often to spend time on this."""
-    if is_test_venue(venue.folder.path) or not venue.asked():
-        return 0
-    with contextlib.closing(venue), contextlib.suppress(SettingsError):  # A key may be missing.
-        return max((one.refused_step_ns for one in venue.statuses().values() if one), default=0)
-    return 0
 
 
 def _shows_running(venue: LocalVenue) -> bool:

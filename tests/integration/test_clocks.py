@@ -67,7 +67,7 @@ def refusing(found):
     return [node.node_id for node in found.nodes if node.status and node.status.refused_step_ns]
 
 
-def test_a_refused_step_survives_a_failover_and_a_rolling_restart(tmp_path):
+def test_a_refused_step_survives_a_failover_and_any_restart(tmp_path):
     with troubled_venue(tmp_path, election_timeout_ms=TEST_ELECTION_TIMEOUT_MS) as troubled:
         venue = troubled.venue
         troubled.set_clocks(30 * DAY_NS)
@@ -79,6 +79,9 @@ def test_a_refused_step_survives_a_failover_and_a_rolling_restart(tmp_path):
         troubled.wait_for_health(lambda found: len(refusing(found)) == len(found.reasons) == 3)
         restarted = troubled.oms("cluster", "restart")
         assert (restarted.returncode, "apart from its clocks" in restarted.stdout) == (0, True)
+        assert abs(venue_ahead_ns(troubled)) < MINUTE_NS
+        venue.stop()
+        venue.start(PATIENCE_S)
         assert abs(venue_ahead_ns(troubled)) < MINUTE_NS
 
         terminal = Terminal(tmp_path, venue.folder.path, node_module=MODULE)
@@ -115,15 +118,15 @@ def test_two_nodes_that_start_with_different_clocks_use_the_earlier_one(tmp_path
         assert "uses the earlier time" in "".join(troubled.health().reasons)
 
 
-def test_a_single_node_keeps_its_time_in_a_restart_but_not_in_a_new_start(tmp_path):
+def test_a_single_node_keeps_its_time_in_a_restart_and_in_a_new_start(tmp_path):
     with troubled_venue(tmp_path, node_count=1) as troubled:
         troubled.wait_for_health()
         troubled.set_clocks(DAY_NS)
         assert troubled.oms("cluster", "restart", "n1").returncode == 0
         assert abs(venue_ahead_ns(troubled)) < MINUTE_NS
-        assert "the next start adopts it permanently" in troubled.oms("down").stdout
+        assert troubled.oms("down").returncode == 0
         troubled.venue.start(PATIENCE_S)
-        assert abs(venue_ahead_ns(troubled) - DAY_NS) < MINUTE_NS
+        assert abs(venue_ahead_ns(troubled)) < MINUTE_NS
 
 
 def test_a_venue_whose_log_is_ahead_still_serves_its_clients(tmp_path):

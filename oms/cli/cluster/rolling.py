@@ -160,7 +160,7 @@ class _Step:
         self.wait(self._why_not_healthy)
 
     def _keep_time(self, status: Status) -> None:
-        """The only node cannot learn the venue's time from another node after its restart."""
+        """In a rolling upgrade, the only node may run a release that does not store its time."""
         folder, content = self._venue.folder, kept_time.encode(status.timestamp_ns)
         with up_service.services_files(folder.path):
             write_whole(folder.node_settings(self._name).with_name(kept_time.FILE_NAME), content)

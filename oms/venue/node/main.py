@@ -36,9 +36,9 @@ from oms.service.supervisor import Supervisor
 from oms.venue.metrics.counted_log import CountedLog
 from oms.venue.metrics.server import MetricsServer
 from oms.venue.node import genesis
-from oms.venue.node.clocks import kept_time
 from oms.venue.node.clocks.clock import Clock
 from oms.venue.node.clocks.clock_watch import PATIENCE_NS, ClockWatch
+from oms.venue.node.clocks.kept_time import TimeKeeper
 from oms.venue.node.clocks.venue_clock import VenueClock
 from oms.venue.node.digests import DigestWatch, Scrub
 from oms.venue.node.egress import Egress
@@ -192,8 +192,7 @@ class Node:
         self._archive_fetch = ArchiveFetch(settings, say)
         self.wakeup = Wakeup()
         self.parts = self._compose(snapshot_folder)
-        if (kept_ns := kept_time.take(self._data)) is not None:
-            self._clock.continue_from(kept_ns)
+        self._clock.keep_with(TimeKeeper(self._data, clock, say))
 
     def _compose(self, snapshot_folder: Path) -> NodeParts:
         """From the outside in: sockets, what reads the state, what changes it, the log last."""

@@ -1,8 +1,8 @@
-"""Preserves a single node's time across a restart, after it has ignored a jump of the host clock.
+"""Preserves a node's time across a restart, for as long as the node refuses a step of its clock.
 
-With several nodes, a restarted node learns the venue's time from the others. For a single node,
-`oms cluster restart` writes this file instead. The node reads the file once, and only if the host
-has not rebooted.
+Without this file, a start of all nodes would adopt the refused time, which the log can never take
+back. The file exists only during a refusal, because a step while no node runs cannot be told from
+the time for which the venue was stopped.
 """
 
 from pathlib import Path
@@ -11,13 +11,19 @@ from typing import Final
 import msgspec
 
 from oms.runtime import system
+from oms.runtime.atomic_files import write_whole
+from oms.runtime.process_log import Log
+from oms.venue.node.clocks.clock import Clock
 
 FILE_NAME: Final = "kept_time.json"
+_PRECISION_NS: Final = 1_000_000_000  # A smaller change of the step is not written.
 
 
 class _KeptTime(msgspec.Struct, frozen=True):
     boot_id: str
     offset_ns: int  # The venue's time minus the time since the host's boot.
+    step_ns: int = 0  # How far the host's clock was ahead of the venue's time.
+    host_ns: int = 0  # What the host's clock showed.
 
 
 def encode(now_ns: int) -> bytes:
@@ -25,18 +31,47 @@ def encode(now_ns: int) -> bytes:
     return msgspec.json.encode(_KeptTime(system.boot_id(), now_ns - system.boottime_ns()))
 
 
-def take(folder: Path) -> int | None:
-    """Remove the file, and return its clock offset in ns, or None if it is missing or invalid.
+class TimeKeeper:
+    """Reads and updates the file in a node's directory."""
 
-    The offset is the venue's time minus the time since the host's boot, so a reboot invalidates it.
-    """
-    path = folder / FILE_NAME
-    if not path.exists():
-        return None
-    try:
-        kept = msgspec.json.decode(path.read_bytes(), type=_KeptTime)
-    except msgspec.DecodeError:
-        return None
-    finally:
-        path.unlink()
-    return kept.offset_ns if kept.boot_id == system.boot_id() else None
+    def __init__(self, folder: Path, host: Clock, say: Log) -> None:
+        self._path = folder / FILE_NAME
+        self._host = host
+        self._say = say
+        self._stored_step_ns: int | None = None  # None means that there is no file.
+        self._has_failed = False
+
+    def read(self) -> int | None:
+        """Return the venue's time minus the time since the boot, or None if it is not known.
+
+        After a reboot, the step stays refused unless the host's clock has been set back.
+        """
+        if not self._path.exists():
+            return None
+        self._stored_step_ns = 0
+        try:
+            kept = msgspec.json.decode(self._path.read_bytes(), type=_KeptTime)
+        except msgspec.DecodeError:
+            return None
+        if kept.boot_id == system.boot_id():
+            return kept.offset_ns
+        host_ns = self._host.now_ns()
+        if not kept.step_ns or host_ns < kept.host_ns:
+            return None
+        return host_ns - kept.step_ns - self._host.boottime_ns()
+
+    def keep(self, *, offset_ns: int, step_ns: int) -> None:
+        """Store the node's confirmed time while `step_ns` is refused, and remove it afterwards."""
+        stored_ns = self._stored_step_ns
+        try:
+            if not step_ns and stored_ns is not None:
+                self._path.unlink(missing_ok=True)
+                self._stored_step_ns = None
+            elif step_ns and (not stored_ns or abs(step_ns - stored_ns) > _PRECISION_NS):
+                kept = _KeptTime(system.boot_id(), offset_ns, step_ns, self._host.now_ns())
+                write_whole(self._path, msgspec.json.encode(kept))
+                self._stored_step_ns = step_ns
+        except OSError as error:  # The next call tries again, for example after a full disk.
+            if not self._has_failed:
+                self._say.warning("time_not_kept", reason=str(error))
+            self._has_failed = True

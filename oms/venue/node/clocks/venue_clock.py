@@ -12,6 +12,7 @@ from oms.messages.node_status import CLOCK_CONFIRMED, CLOCK_PENDING, CLOCK_PROVI
 from oms.runtime.process_log import Log
 from oms.venue.node.clocks.clock import Clock
 from oms.venue.node.clocks.clock_votes import ClockVotes
+from oms.venue.node.clocks.kept_time import TimeKeeper
 from oms.venue.node.clocks.step_guard import StepGuard
 
 # If reading the wall clock and the boot clock takes longer than this, both are read again.
@@ -42,6 +43,7 @@ class VenueClock:
         self._guard = StepGuard(self._read_host(), step_limit_ns)
         self._ticked_ns = host.boottime_ns()
         self._was_refusing = False
+        self._keeper: TimeKeeper | None = None
 
     @property
     def has_venue_time(self) -> bool:
@@ -98,6 +100,12 @@ class VenueClock:
         self.is_compared = True
         self._apply()
 
+    def keep_with(self, keeper: TimeKeeper) -> None:
+        """Continue a refusal from before the node's start, and store every later refusal."""
+        self._keeper = keeper
+        if (offset_ns := keeper.read()) is not None:
+            self.continue_from(offset_ns)
+
     def accept(self) -> None:
         """Follow the host's clock again, at the operator's request."""
         self._observe_host()
@@ -146,6 +154,8 @@ class VenueClock:
         if found != (self.refused_ns, self.log_ahead_ns):
             self.refused_ns, self.log_ahead_ns = found
             self.on_correction(self.log_ahead_ns - self.refused_ns)
+        if self._keeper is not None and self._guard.has_venue_time:
+            self._keeper.keep(offset_ns=self._guard.own_ns, step_ns=self.refused_ns)
 
     def _log_refusal(self) -> None:
         is_refusing = self.refused_ns > 0

@@ -5,9 +5,12 @@ from pathlib import Path
 import pytest
 
 from oms.messages import link
+from oms.runtime import system
 from oms.venue.node.clocks.clock_watch import DOUBT_NS
-from tests.support.node_bench import Bench, encode
-from tests.support.node_parts import NOW_NS, login, order
+from oms.venue.node.clocks.kept_time import TimeKeeper
+from oms.venue.node.clocks.venue_clock import VenueClock
+from tests.support.node_bench import Bench, FakeClock, encode
+from tests.support.node_parts import NOW_NS, login, order, silent_log
 
 SECOND_NS = 1_000_000_000
 DAY_NS = 86_400 * SECOND_NS
@@ -86,6 +89,36 @@ def test_a_large_step_reaches_neither_an_entry_nor_a_status(leading: Bench) -> N
     leading.one.router.incoming.append([b"who", b"12345678", encode(link.AcceptClock())])
     leading.turn()
     assert stamp_of_next_entry(leading, 2) == NOW_NS + SECOND_NS + DAY_NS
+
+
+@pytest.mark.parametrize("is_rebooted", [False, True])
+@pytest.mark.parametrize("remedy", ["none", "accepted", "corrected while stopped"])
+def test_a_refusal_outlives_the_node(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, remedy: str, *, is_rebooted: bool
+) -> None:
+    def start(host: FakeClock) -> VenueClock:
+        clock = VenueClock(host, 60 * SECOND_NS, silent_log())
+        clock.keep_with(TimeKeeper(tmp_path, host, silent_log()))
+        clock.tick(NOW_NS, is_leading=True)
+        return clock
+
+    host = FakeClock()
+    clock = start(host)
+    host.wrong_ns = DAY_NS
+    clock.tick(NOW_NS, is_leading=True)
+    if remedy == "accepted":
+        clock.accept()
+    if remedy == "corrected while stopped":
+        host.wrong_ns = 0
+    stopped_ns = 3_600 * SECOND_NS
+    if is_rebooted:
+        monkeypatch.setattr(system, "boot_id", lambda: "another boot")
+        host.wrong_ns += stopped_ns  # The time since the boot is 0 again.
+    else:
+        host.elapsed_ns += stopped_ns
+    expected_ns = NOW_NS + stopped_ns + (DAY_NS if remedy == "accepted" else 0)
+    assert [start(host).now_ns() for _ in range(2)] == [expected_ns] * 2
+    assert any(tmp_path.iterdir()) == (remedy == "none")
 
 
 def test_only_an_administrator_accepts_a_step(leading: Bench) -> None:
