@@ -4,6 +4,9 @@ Called by the judge and by `oms check`. Promises: reads entries once, in order, 
 of a venue's nodes one with all committed entries is chosen; a damaged or incomplete log is refused.
 """
 
+import contextlib
+import shutil
+import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
@@ -76,15 +79,26 @@ def _open_journal(folder: Path) -> JournalReader:
 
 def _entries_of_file(path: Path) -> Iterator[tuple[int, bytes]]:
     try:
-        with path.open("rb", buffering=_READ_BYTES) as file:
-            if path.is_file():  # A pipe can be read only once.
-                file.seek(read_header(path).size)
+        with _regular_file(path) as regular, regular.open("rb", buffering=_READ_BYTES) as file:
+            file.seek(read_header(regular).size)
             number = 0
             while header := file.read(BATCH_HEADER_BYTES):
                 number += 1
                 yield number, header + file.read(_bytes_behind(path, number, header))
     except OSError as error:
         raise _refused(path, error.strerror or str(error), "specify a node's directory") from error
+
+
+@contextlib.contextmanager
+def _regular_file(path: Path) -> Iterator[Path]:
+    """Yield the path, or a private copy of a pipe, which must be verified before it is used."""
+    if path.is_file():
+        yield path
+        return
+    with path.open("rb") as pipe, tempfile.NamedTemporaryFile(suffix=f"-{LOG_FILE}") as copy:
+        shutil.copyfileobj(pipe, copy)
+        copy.flush()
+        yield Path(copy.name)
 
 
 def _bytes_behind(path: Path, number: int, header: bytes) -> int:

@@ -9,7 +9,10 @@ import pytest
 
 from oms.config.timeouts import gateway_lease_ns
 from oms.datadir.processes import Processes
+from oms.errors import InvalidArgument
 from oms.local.venue import LocalVenue
+from oms.venue.history.log_files import LogFile
+from oms.venue.history.log_header import read_header
 from oms.venue.node.engine import make_engine
 from oms.venue.node.genesis import split_entries
 from oms.venue.replication.segment_maker import segment_path
@@ -95,7 +98,12 @@ def test_log_and_snapshots_are_read_while_the_venue_runs(venue, tmp_path):
     oms("log", "export", "--raw", "--out", str(tmp_path / "raw"))
     exported = [json.loads(line) for line in oms("log", "export", "--out", "-").stdout.splitlines()]
     ours = [line["log_index"] for line in exported if line["kind"] == "batch"]
-    batches = split_entries((tmp_path / "raw").read_bytes())
+    raw = (tmp_path / "raw").read_bytes()
+    batches = split_entries(raw[read_header(tmp_path / "raw").size :])
+    for damaged in raw[: -len(batches[-1])], raw[:-1] + bytes([raw[-1] ^ 1]):
+        (tmp_path / "damaged").write_bytes(damaged)
+        with pytest.raises(InvalidArgument, match=r"is truncated|do not match their checksum"):
+            LogFile(tmp_path / "damaged")
     for log_index, batch in zip(ours, batches, strict=True):
         engine.apply(log_index, batch)
     assert f"{engine.digest():016x}" == made["digest"], "the exported log makes the same state"

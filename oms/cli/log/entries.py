@@ -19,11 +19,13 @@ from oms.cli.progress import progress
 from oms.cli.report.places import doubt
 from oms.cli.texts import say
 from oms.config import SettingsError
+from oms.datadir.folder import open_unchecked
 from oms.errors import InvalidArgument
 from oms.local.node_folders import chosen_nodes
 from oms.messages.record_fields import CommandText, batch_commands, batch_summary
 from oms.runtime.output_files import new_file
 from oms.venue.history.log_files import numbered
+from oms.venue.history.log_header import Description, header_for
 from oms.venue.history.safe_text import local_text, plain
 from oms.venue.node.engine import make_engine
 from oms.venue.node.events.event_file import AllEvents
@@ -204,12 +206,19 @@ def export(
             do = f"use another node, or add --to {last}"
             doubt(f"{folder.node_id}: {why}", do, is_partial=partial)
         with _open_new_file(out) as file:
-            for entry in reader.entries(first, last):
-                if not raw:
+            if raw:  # The log is read twice, because standard output cannot seek to the header.
+                description = Description(open_unchecked(data).venue.time_zone)
+                file.write(header_for(description, _batches(reader, first=first, last=last)))
+                file.writelines(_batches(reader, first=first, last=last))
+            else:
+                for entry in reader.entries(first, last):
                     file.write(_encode(entry_line(entry, has_records=True)) + b"\n")
-                elif entry.is_ours:
-                    file.write(numbered(entry.log_index, entry.batch))
     say(f"{folder.node_id}: exported entries {first:,} to {last:,}")
+
+
+def _batches(reader: JournalReader, *, first: int, last: int) -> Iterator[bytes]:
+    entries = reader.entries(first, last)
+    return (numbered(entry.log_index, entry.batch) for entry in entries if entry.is_ours)
 
 
 def entry_line(entry: JournalEntry, *, has_records: bool) -> EntryLine:

@@ -1,12 +1,12 @@
-"""The header of a log that `Market.save` writes: its length, its checksums and its description.
+"""The header of a saved or exported log: its length, its checksums and its description.
 
-Every reader of a log file calls `read_header` first, so that none uses a damaged file. Raw exports
-and logs of releases up to 0.34.3 have no header. README.md has the layout.
+Every reader of a log file calls `read_header` first, so that none uses a damaged file. Saved logs
+up to release 0.34.3 and raw exports up to 0.39.0 have no header. README.md has the layout.
 """
 
 import os
 import struct
-from collections.abc import Sequence
+from collections.abc import Iterable
 from decimal import Decimal
 from functools import partial
 from pathlib import Path
@@ -27,7 +27,7 @@ _END: Final = struct.Struct("<I")  # The CRC-32 of the header up to here.
 _ALIGNMENT: Final = 64  # The engine reads the entries in place, from a mapping of the file.
 _HEADER_BYTES_MAX: Final = 1 << 24
 _BLOCK_BYTES: Final = 1 << 18
-_SAVE_AGAIN: Final = "use an intact copy of the file, or save the log again"
+_SAVE_AGAIN: Final = "use an intact copy of the file, or save or export the log again"
 
 
 class ScaledUnits(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -79,14 +79,15 @@ class Header(NamedTuple):
     checksum: int = 0  # of the entries
 
 
-def header_for(description: Description, parts: Sequence[bytes | bytearray | memoryview]) -> bytes:
+def header_for(description: Description, parts: Iterable[bytes | bytearray | memoryview]) -> bytes:
     """The header of a file whose entries are the concatenated `parts`."""
-    text, checksum = msgspec.json.encode(description), 0
+    text, checksum, length = msgspec.json.encode(description), 0, 0
     text += b" " * (-(_START.size + len(text) + _END.size) % _ALIGNMENT)
     for part in parts:
         checksum = crc32(part, checksum)
+        length += len(part)
     size = _START.size + len(text) + _END.size
-    header = _START.pack(MAGIC, VERSION, size, sum(map(len, parts)), checksum) + text
+    header = _START.pack(MAGIC, VERSION, size, length, checksum) + text
     return header + _END.pack(crc32(header))
 
 
