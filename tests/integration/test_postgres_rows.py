@@ -395,8 +395,8 @@ def test_a_hanging_server_does_not_hold_the_reporting_database(dsn, log, monkeyp
 
 def test_unsuitable_databases(server, dsn, log):
     place = log.store()
-    query(dsn, "CREATE USER modest PASSWORD 'modest'")
-    modest = server.dsn("postgres", "modest:modest")
+    query(dsn, f"CREATE USER modest PASSWORD '{postgres.PASSWORD}'")
+    modest = server.dsn("postgres", "modest")
     assert "permission denied" in export(modest, *place, code=1)
     query(dsn, "CREATE SCHEMA quorate AUTHORIZATION modest")
     export(modest, *place)
@@ -411,7 +411,10 @@ def test_unsuitable_databases(server, dsn, log):
 @pytest.mark.parametrize(
     ("words", "message"),
     [
-        ("postgresql://postgres:SECRET@127.0.0.1:PORT/postgres", "authentication failed"),
+        ("postgresql://postgres@127.0.0.1:PORT/postgres", "authentication failed"),
+        ("postgresql://postgres:SECRET@127.0.0.1:PORT/postgres", "contains a password"),
+        ("postgresql://postgres@127.0.0.1:PORT/postgres?password=SECRET", "contains a password"),
+        ("host=127.0.0.1 port=PORT sslpassword=SECRET", "contains a password"),
         ("", "not valid"),
         ("postgresql://postgres:a@SECRET@127.0.0.1:PORT/postgres", "not valid"),
         ("postgresql://127.0.0.1:SECRET/SECRET@127.0.0.1:PORT/postgres", "not valid"),
@@ -426,7 +429,8 @@ def test_unsuitable_databases(server, dsn, log):
         ("postgresql://127.0.0.1:PORT/SECRET@127.0.0.1:PORT/postgres", "not valid"),
     ],
 )
-def test_no_error_shows_a_password(server, log, words, message):
+def test_no_error_shows_a_password(server, log, words, message, monkeypatch):
+    monkeypatch.setenv("PGPASSWORD", "SECRET")
     printed = export(*words.replace("PORT", str(server.port)).split("|"), *log.store(), code=1)
     assert message in printed
     assert "SECRET" not in printed
@@ -450,7 +454,7 @@ def test_the_manual(server, dsn, log, tmp_path, monkeypatch):
     log.trade(4)
     log.bust(2)
     export(server.dsn("trading", "quorate"), *log.store())
-    query(server.dsn("trading"), grant)
+    query(server.dsn("trading", f"postgres:{postgres.PASSWORD}"), grant)
     grafana = server.dsn("trading", "grafana:choose-another-password")
     expanded = "time BETWEEN '2026-03-02T00:00:00Z' AND '2026-03-03T00:00:00Z'"
     rows = query(grafana, chart.replace("$__timeFilter(time)", expanded))

@@ -84,7 +84,8 @@ class Server:
                 processes = psutil.Process(self._guard.pid).children(recursive=True)
                 return sum(sum(process.cpu_times()[:4]) for process in processes)
 
-    def dsn(self, database: str, login: str = f"postgres:{PASSWORD}") -> str:
+    def dsn(self, database: str, login: str = "postgres") -> str:
+        """PASSWORD is in the file that `running_server` sets as PGPASSFILE."""
         return f"postgresql://{login}@127.0.0.1:{self.port}/{database}"
 
     def new_database(self, options: str = "") -> str:
@@ -100,10 +101,24 @@ def running_server(*, is_standby: bool = False) -> Iterator[Server]:
     with tempfile.TemporaryDirectory(prefix="quorate-postgres-", dir=parent) as folder:
         server = Server(Path(folder), is_standby=is_standby)
         try:
-            server.start()
-            yield server
+            with _password_file():
+                server.start()
+                yield server
         finally:
             server.crash()
+
+
+@contextlib.contextmanager
+def _password_file() -> Iterator[None]:
+    with tempfile.NamedTemporaryFile("w") as file:
+        print(f"127.0.0.1:*:*:*:{PASSWORD}", file=file, flush=True)
+        before, os.environ["PGPASSFILE"] = os.environ.get("PGPASSFILE"), file.name
+        try:
+            yield
+        finally:
+            os.environ.pop("PGPASSFILE", None)
+            if before is not None:
+                os.environ["PGPASSFILE"] = before
 
 
 def query(dsn: str, statement: str) -> list[tuple]:

@@ -21,7 +21,7 @@ from oms.venue.history.postgres.errors import cannot_export
 from oms.venue.history.store import is_older
 lazy from oms.cli.report.postgres_follow import keep_copying
 lazy from oms.cli.report.tables import for_reading
-lazy from oms.venue.history.postgres.connection import Connection
+lazy from oms.venue.history.postgres.connection import SECRETS, Connection, parse_dsn
 lazy from oms.venue.history.postgres.copying import copy_batch
 
 app = typer.Typer()
@@ -83,6 +83,12 @@ def export(
     if follow:
         hangup.ignore_unless_in_terminal()
     require_driver()
+    if parse_dsn(to).keys() & SECRETS:
+        raise cannot_export(
+            "--to contains a password, which other users of this host can see in the process list",
+            "remove the password from --to, and put it in ~/.pgpass or PGPASSWORD",
+            InvalidArgument,
+        )
     places = ReportPaths(data, store, None, partial)
     path = path_of(places)
     with contextlib.closing(Connection(to)) as connection:
