@@ -161,8 +161,9 @@ def _stored_files(backup: Verified) -> dict[str, bytes]:
     kept = backup.kept
     files = {path.name: path.read_bytes() for path in kept.files_in(backup.path, VENUE)}
     files.pop(LOGINS_FILE, None)  # Releases before 0.35.0 copied this file.
-    if kept.has_several_hosts and (backup.path / VENUE / TIMETABLE_FILE).is_file():
-        # The generation has at most a gateway's copies, which can be outdated.
+    if kept.has_several_hosts:
+        # The generation has at most a gateway's copies, which can be outdated. Only the operator
+        # can decide to install such a schedule.
         files = {name: data for name, data in files.items() if name not in SCHEDULE_FILES}
     for path in files_below(backup.path / VENUE) if kept.generation else ():
         is_known = path.name in SCHEDULE_FILES or path.name.startswith(keys.API_KEYS)

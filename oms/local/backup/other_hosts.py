@@ -49,8 +49,12 @@ def schedule_doubt(out: Path, kept: Backup) -> str:
     """Return why the venue's trading schedule may differ from the backup's, or an empty text."""
     if not kept.has_several_hosts or (out / VENUE / TIMETABLE_FILE).is_file():
         return ""
-    if any(path.name == TIMETABLE_FILE for path in kept.files_in(out, VENUE)):
-        return "the backup has only a gateway's copy of the trading schedule, which can be outdated"
+    for path in kept.files_in(out, VENUE):
+        if path.name == TIMETABLE_FILE:
+            return (
+                f"the backup has only a gateway's copy of the trading schedule ({path}), which can"
+                " be outdated and is not restored"
+            )
     return "the backup lacks the operator's trading schedule"
 
 

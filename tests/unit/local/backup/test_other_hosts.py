@@ -79,6 +79,9 @@ def test_the_operators_schedule_replaces_a_gateways_copy(stopped, out, tmp_path,
     kept = replace(stopped.back_up(out), has_several_hosts=True).with_checksum()
     (out / "backup.toml").write_text(to_toml(kept))
     assert "a gateway's copy" in init_from(out, tmp_path / "outdated")
+    assert not (tmp_path / "outdated/operator/timetable.toml").exists()
+    refused = run("admin", "reopen", "--data", tmp_path / "outdated/operator", code=1)
+    assert "oms admin timetable set" in refused
     assert "a gateway's copy" in run("backup", "--verify", out)
 
     (out / "venue").mkdir()
