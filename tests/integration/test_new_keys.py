@@ -123,6 +123,12 @@ def test_every_key_is_changed_while_clients_trade(tmp_path):
     trader.judge(tmp_path / "venue")
 
 
+def reads_with_backup_key(venue, folder, within_ms=REFUSED_MS):
+    """The key's holder has learned the node's current public key."""
+    public = keys.KeyFolder(venue.keys).public("node-n1")
+    return opens(venue.nodes[0], public, keys.load(folder, "login"), within_ms=within_ms)
+
+
 def api_key_status(venue, key_id, secret):
     """Return the HTTP status of a request to the Alpaca-compatible API with this key."""
     headers = {"APCA-API-KEY-ID": key_id, "APCA-API-SECRET-KEY": secret}
@@ -144,7 +150,10 @@ def test_a_stolen_secret_of_api_keys_is_useless_after_its_replacement(tmp_path):
         wait_for(lambda: api_key_status(venue, *former) == 200)
         stolen = (venue.keys / "api-keys.1").read_bytes()
         (venue.keys / "api-keys.txt").write_text("The operator's notes.")
+        oms("admin", "backup-key", "--out", tmp_path / "key", *here)
         printed = oms("cluster", "keys", *here)
+        assert not reads_with_backup_key(venue, tmp_path / "key")
+        assert printed.count("revoked the backup key") == 1
         assert "every key is new" not in printed
         assert "also run `oms cluster keys --api-keys`" in printed
         assert api_key_status(venue, *former) == 200
@@ -157,6 +166,12 @@ def test_a_stolen_secret_of_api_keys_is_useless_after_its_replacement(tmp_path):
         new = api_key(venue.folder.path, GUEST)
         wait_for(lambda: api_key_status(venue, *new) == 200)
         assert api_key_status(venue, *former) in {401, 403}
+
+        oms("admin", "backup-key", "--out", tmp_path / "new key", *here)
+        assert reads_with_backup_key(venue, tmp_path / "new key", ANSWER_MS)
+        venue.kill("n1")  # No snapshot has the new key.
+        venue.stop()
+        assert "only a running venue can revoke" in oms("cluster", "keys", *here, code=1)
 
 
 def oms(*words, code=0):
@@ -275,8 +290,10 @@ def test_the_keys_of_several_machines_are_changed_while_clients_trade(tmp_path):
         trader = Trader(machines.doors, "NORTHWIND", tmp_path / "trader.history", "NORA")
         trader.start()
         check_restart_and_rules(machines)
+        oms("admin", "backup-key", "--out", tmp_path / "key", *machines.operator)
         for words in ([], ["--end"]):
             said = oms("cluster", "keys", *words, *machines.operator)
+            assert ("# revoked the backup key" in said) == bool(words)
             for line in re.findall("^  (.+)$", said, re.MULTILINE):
                 machines.type(line)
             if not words:
