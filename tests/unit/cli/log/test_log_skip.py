@@ -1,8 +1,10 @@
 """`oms log skip`: the entry that was named, on every node, while the venue is down."""
 
 import fcntl
+import re
 import struct
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -59,6 +61,44 @@ def test_the_order_goes_into_every_folder(nodes: list[NodeOnDisk], tmp_path: Pat
     assert order.reason == "kills the engine"
     assert order.ordered_by
     assert order.ordered_at_ns > 0
+
+
+def test_on_several_hosts_nothing_is_written_until_every_node_is_checked(
+    nodes: list[NodeOnDisk], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    venue = SimpleNamespace(cluster_id="5", nodes=[node.folder for node in nodes])
+    monkeypatch.setattr(log_skip, "is_of_several", lambda _data: True)
+    monkeypatch.setattr(log_skip, "venue_of_several", lambda _data: venue)
+    last = nodes[0].last_index
+    named = hash_at(nodes[0], last)
+
+    def skip_on(node: NodeOnDisk, *codes: str) -> None:
+        monkeypatch.setattr(log_skip, "chosen_nodes", lambda _data, _node: [node.folder])
+        log_skip.skip(node.folder.path, last, named, "", list(codes))
+
+    def code_of(node: NodeOnDisk) -> str:
+        with pytest.raises(SettingsError, match="may have") as refused:
+            skip_on(node)
+        return re.findall(r"--checked (\S+)`", refused.value.do)[0]
+
+    codes = [code_of(node) for node in nodes]
+    for given, reason in (
+        (codes[:2], "but n3 may have"),
+        ([*codes[:2], codes[0].replace("n1", "n3")], "not the code of a node"),
+        (["n2:lost", codes[2]], "majority of the nodes does not have"),
+    ):
+        with pytest.raises(SettingsError, match=reason):
+            skip_on(nodes[0], *given)
+    events = nodes[1].folder.events
+    (nodes[1].folder.path / "all-events").rename(events)
+    with pytest.raises(SettingsError, match="n2 has already applied") as refused:
+        skip_on(nodes[1])
+    assert "--checked" not in str(refused.value)
+    events.unlink()
+    assert ordered(nodes) == [{}] * 3
+    for node in nodes:
+        skip_on(node, *codes)
+    assert ordered(nodes) == [{last: named}] * 3
 
 
 @pytest.mark.parametrize("named", ["", "abc", "x" * 64, OTHER])
