@@ -1,8 +1,8 @@
 """Preserves a node's time across a restart, for as long as the node refuses a step of its clock.
 
 Without this file, a start of all nodes would adopt the refused time, which the log can never take
-back. The file exists only during a refusal, because a step while no node runs cannot be told from
-the time for which the venue was stopped.
+back. The file exists only during a refusal, because a step while no node runs looks like time
+that has passed since the stop.
 """
 
 from pathlib import Path
