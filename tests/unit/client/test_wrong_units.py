@@ -56,7 +56,7 @@ def set_scale(market, scale):
     for words in (
         "phase AA HALTED",
         "cancel --symbol AA",
-        f"instrument scales AA {scale}",
+        f"instrument scales AA {scale} --loosen-limits",
         "phase AA CONTINUOUS",
     ):
         market.admin(*words.split())
