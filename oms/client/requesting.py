@@ -1,6 +1,5 @@
 """Requests and events, which `Client` and `AsyncClient` share; each carries the bytes its way."""
 
-import logging
 import ssl
 from abc import ABC, abstractmethod
 from collections import deque
@@ -25,7 +24,6 @@ CLIENT_SILENT_S: Final = CLIENT_SILENT_NS / NS
 TICK_S: Final = 0.1
 _Order = TypeVar("_Order", bound=Order)
 _Link = TypeVar("_Link", bound=Link[Order])
-_LOG: Final = logging.getLogger("oms.client")
 
 
 class Requesting(ABC, Generic[_Order, _Link]):
@@ -47,7 +45,6 @@ class Requesting(ABC, Generic[_Order, _Link]):
         self._unverified: list[str] = []  # The certificate errors of the latest attempts in a row.
         self._events: deque[AnyEvent] = deque()
         self._lost_events = 0
-        self._has_warned_of_legs = False
         self._failure: ClientError | None = None
 
     @abstractmethod
@@ -129,8 +126,7 @@ class Requesting(ABC, Generic[_Order, _Link]):
             stop_loss: The stop price of the stop-loss leg.
             stop_limit: The limit price of the stop-loss leg. By default, it is a stop market order.
             legs_live_s: The number of seconds after acceptance at which the legs expire. By
-                default, they expire at the end of the day, and the first such bracket logs a
-                warning. It is required if the entry has `lives_s` or is for an auction.
+                default, they last for ten years, so that the position stays protected overnight.
             tif: The time in force of the entry, as for `enter`.
             firm: The account of all orders. The default is the session's default account.
             cl_ord_id: Your own order ID for the entry, up to 14 ASCII characters.
@@ -163,13 +159,6 @@ class Requesting(ABC, Generic[_Order, _Link]):
             names=[ENTRY_NAME, *legs],
         )  # fmt: skip
         self._flush()
-        if not legs_live_s and not self._has_warned_of_legs:
-            self._has_warned_of_legs = True
-            _LOG.warning(
-                "the legs of the bracket of order %d expire at the end of the day; to protect a"
-                " position overnight, pass legs_live_s. Each client logs this warning only once.",
-                link.orders[0].urn,
-            )
         return cast("_Link", link)
 
     def link(

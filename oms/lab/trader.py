@@ -87,7 +87,7 @@ class Trader(Member):
     ) -> None:  # fmt: skip
         """Enter a limit order with a take-profit, a stop-loss or both on the opposite side.
 
-        The legs are DAY orders. They are released for the filled quantity when the entry has ended.
+        The legs are GTC orders. They are released for the filled quantity when the entry has ended.
 
         Args:
             number: Your number for the entry. The legs take the following numbers, the take-profit
@@ -109,6 +109,7 @@ class Trader(Member):
         _check(take_profit=take_profit, stop_loss=stop_loss)
         closing_side = Side.SELL if side == Side.BUY else Side.BUY
         legs = self._legs(number + 1, closing_side.value, qty, take_profit, stop_loss)
+        legs = [replace(leg, time_in_force=TimeInForce.GTC.value) for leg in legs]
         self._link([self._limit_order(number, side, qty, price, tif), *legs], has_entry=True)
 
     def oco(self, number: int, side: int, qty: int, *, take_profit: int, stop_loss: int) -> None:

@@ -30,8 +30,11 @@ def test_the_replace_of_a_stop(is_restarted, before_s):
     assert moved.is_open == bool(before_s)
 
 
-def test_the_first_bracket_with_the_default_lifetime(caplog):
-    client = quoted_market().client("A")
-    for options, warnings in (({"legs_live_s": WEEK_S}, 0), ({}, 1), ({}, 1)):
-        client.bracket("AA", "BUY", 10, "9.50", stop_loss="9.00", **options).outcome(1)
-        assert caplog.text.count("pass legs_live_s") == warnings
+def test_the_legs_of_a_bracket_protect_its_position_overnight():
+    market = quoted_market()
+    client = market.client("A")
+    link = client.bracket("AA", "BUY", 10, None, take_profit="11.00", stop_loss="9.00")
+    assert link.entry.wait(1).name == "FILLED"
+    market.admin("day", "end")
+    client.settle()
+    assert [leg.leaves_qty for leg in link.legs] == [10, 10]

@@ -155,7 +155,7 @@ def test_a_rejected_replace_leaves_a_leg_and_a_later_one_takes_its_place(market,
     me.close()
     again = market.client("GUEST")  # It replays the rejection, whose number is still unused.
     entry, _, stop = again.open_orders()
-    moved = again.replace(stop, 100, None, terms=Terms(stop_price="106.00"))
+    moved = again.replace(stop, 100, None, terms=Terms(stop_price="106.00", lives_s=WEEK_S))
     moved.outcome(timeout=5)
     assert (moved.urn, entry.link.legs[1], moved.is_dormant) == (larger.urn, moved, True)
 
@@ -297,9 +297,13 @@ def test_the_trader_of_a_backtest_enters_brackets_and_pairs():
     trader.bracket(1, 1, 10, ask, 1, take_profit=ask + 50_000, stop_loss=bid - 50_000)
     trader.oco(4, 1, 10, take_profit=bid - 50_000, stop_loss=ask + 50_000)
     day.sleep(0.01)
-    orders = day.client().open_orders()
+    client = day.client()
+    orders = client.open_orders()
     assert [(one.urn, one.side.name, one.is_dormant) for one in orders] == [
         (2, "SELL", False), (3, "SELL", False), (4, "BUY", False), (5, "BUY", False),
     ]  # fmt: skip
     assert orders[0].link.entry.state is FILLED
     assert orders[2].link.legs == orders[2:]
+    day.admin("day", "end")
+    client.settle()
+    assert client.open_orders() == orders[:2]  # The legs of the bracket outlast the day.

@@ -27,9 +27,7 @@ def test_the_first_order_of_an_idle_client_is_entered_once():
 def test_the_legs_must_live_as_long_as_an_overnight_entry(entry):
     market = Market()
     me = market.client("GUEST")
-    with pytest.raises(ValueError, match="legs_live_s is required"):
-        me.bracket("ALDER", "BUY", 10, "107.00", stop_loss="105.00", **entry)
-    link = me.bracket("ALDER", "BUY", 10, "107.00", stop_loss="105", legs_live_s=999_999, **entry)
+    link = me.bracket("ALDER", "BUY", 10, "107.00", stop_loss="105", **entry)
     link.outcome(timeout=5)
     next_day(market, "PRE_OPEN")
     me.settle()
