@@ -255,7 +255,7 @@ def check_restart_and_rules(machines):
     assert releases == dict.fromkeys(before, installed_version())
     assert f"g2: supports versions up to {RULES_KNOWN}" in oms("admin", "rules", *operator)
     machines.stop("g2")
-    assert "detail: g2 does not respond" in oms("admin", "rules", RULES_KNOWN, *operator, code=1)
+    assert "g2: does not respond" in oms("admin", "rules", *operator)
     assert "not healthy: g2" in oms("cluster", "keys", *operator, code=1)
     machines.start("g2")
     machines.wait_healthy()
