@@ -88,7 +88,8 @@ _WHERE: Final = {
     RejectCode.BAD_ORDER_TYPE: (
         "the order's attributes cannot be combined, or are not allowed in this trading phase; "
         "during an auction, a market order must be AT_THE_OPEN or AT_THE_CLOSE, and a volatility "
-        "auction takes no new market orders"
+        "auction takes no new market orders; on a paper venue, AT_THE_CLOSE requires a schedule "
+        "with CLOSING_AUCTION"
     ),
     RejectCode.BAD_PRICE: (
         "a price must be a multiple of the tick size, which `oms admin show directory` shows; "
