@@ -6,7 +6,6 @@ error, has the dialect's form.
 
 import re
 from collections.abc import Callable, Iterable, Mapping
-from ipaddress import ip_address
 from typing import Final, NamedTuple
 
 from oms.gateways.api.auth import limits
@@ -14,6 +13,7 @@ from oms.gateways.api.auth.logins import Login
 from oms.gateways.api.calls import Call, HttpRequest, NoParameters, Route, Shared, fault
 from oms.gateways.api.names import Asker
 from oms.gateways.api.schema.problems import Refusal, wrong_field
+from oms.gateways.dialects.local_clients import is_local
 from oms.gateways.dialects.pending_buys import PendingBuys
 from oms.gateways.dialects.rate_headers import RateHeaders, Usage
 from oms.gateways.dialects.service_limits import ServiceLimits
@@ -188,7 +188,7 @@ class DialectEndpoint:
         venue, guard = self.shared.venue, self.shared.logins.key_guard
         asker, number = venue.names.api_keys.get(key_id, (None, b""))
         if asker is None:
-            if is_public and ip_address(http_request.peer).is_loopback:
+            if is_public and is_local(http_request):
                 return ANYBODY, b""
             reason = None if key_id.isalnum() else "BAD_KEY_FORMAT"
             refusal = Refusal("UNKNOWN_CREDENTIALS", f"unknown API key {key_id!r}", reason=reason)

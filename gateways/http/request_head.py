@@ -12,6 +12,7 @@ import httptools
 from oms.gateways.api.auth.limits import Header
 from oms.gateways.api.calls import HttpRequest
 from oms.gateways.api.schema.problems import Refusal
+from oms.gateways.http.proxies import joined_headers
 
 CHUNKED: Final = -1  # This length stands for a body in the chunked transfer coding.
 
@@ -45,7 +46,7 @@ def parse_head(text: bytes) -> Head:
     if parts.head_count != 1 or has_bare_line_feed or not (url.path and url.path.isascii()):
         raise malformed()
     method, version = parser.get_method().decode(), parser.get_http_version()
-    headers, query = dict(parts.fields), url.query or b""
+    headers, query = joined_headers(parts.fields), url.query or b""
     target = (b"%s?%s" % (url.path, query) if query else url.path).decode("latin-1")
     body_bytes = _body_bytes(parts.fields, headers, version)
     keep_alive = version == "1.1" and parts.keep_alive

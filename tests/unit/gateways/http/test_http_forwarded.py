@@ -29,7 +29,13 @@ def test_market_data_without_a_key_depends_on_the_real_client(earlier):
             ("127.0.0.1", b"192.0.2.1" + b", 127.0.0.1" * 17, 400),
             ("127.0.0.1", b"unknown", 400),
             ("127.0.0.1", b"\xff", 400),
-            ("127.0.0.2", b"unknown", 200),
+            ("127.0.0.2", b"unknown", 401),  # From here on, the proxy is not listed.
+            ("127.0.0.2", b"127.0.0.1", 200),
+            ("127.0.0.2", b"192.0.2.1", 401),
+            ("127.0.0.2", b"127.0.0.1, 192.0.2.1", 401),
+            ("127.0.0.2", b"192.0.2.1\r\nX-Forwarded-For: 127.0.0.1", 401),
+            ("127.0.0.2", b"127.0.0.1\r\nX-Real-IP: 192.0.2.1", 401),
+            ("127.0.0.2", b"127.0.0.1\r\nForwarded: for=192.0.2.1", 401),
         ):
             line = Line(api, peer)
             await line.send(
