@@ -1,7 +1,7 @@
-"""Lists the faults that tests requested but that never happened, in pytest's terminal summary.
+"""Fails a test that requested a fault which never happened, and lists such faults in the summary.
 
-Such a test has not tested what it meant to test, but it neither fails nor raises a warning. The
-faults travel in the test's report, so the summary is also complete under pytest-xdist.
+A fault with a rate is only listed, because chance can prevent it in a correct test. The faults
+travel in the test's report, so the summary is also complete under pytest-xdist.
 `pytest_quorate.venue` and `pytest_quorate.lab` register this plugin, which imports none of `oms`.
 """
 
@@ -11,6 +11,7 @@ from typing import Final
 import pytest
 
 TITLE: Final = "Quorate: requested faults that never happened"
+_WITH_RATE: Final = ": with probability "  # The description of every fault with a rate has this.
 _ATTRIBUTE: Final = "quorate_unused_faults"
 _UNUSED: Final[pytest.StashKey[list[str]]] = pytest.StashKey()
 _SOURCES: Final[pytest.StashKey[list[Callable[[], Iterable[str]]]]] = pytest.StashKey()
@@ -24,6 +25,23 @@ def note(item: pytest.Item, faults: Iterable[str]) -> None:
 def watch(item: pytest.Item, waiting: Callable[[], Iterable[str]]) -> None:
     """Call `waiting` when this test ends, and record the faults that it returns."""
     item.stash.setdefault(_SOURCES, []).append(waiting)
+
+
+def fail_for(faults: Iterable[str]) -> None:
+    """Fail the running test if one of these waiting faults has no rate."""
+    if single := [fault for fault in faults if _WITH_RATE not in fault]:
+        pytest.fail(
+            "the test requested a fault that never happened; wait for its `fault_count`, or cancel "
+            'it with `provoke(USER, "none")` before the test ends\n' + "\n".join(single),
+            pytrace=False,
+        )
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_call(item: pytest.Item) -> Generator[None]:
+    __tracebackhide__ = True
+    yield
+    fail_for(fault for waiting in item.stash.get(_SOURCES, []) for fault in waiting())
 
 
 @pytest.hookimpl(tryfirst=True)  # The cleanup of a fixture could still make a fault happen.

@@ -169,6 +169,19 @@ def venue(
         del request.config.stash[_RUNNING]
 
 
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_call(item: pytest.Item) -> Generator[None]:
+    """Fail a test whose fault or kill never happened."""
+    __tracebackhide__ = True
+    yield
+    if (running := item.config.stash.get(_RUNNING, None)) is not None:
+        from pytest_quorate import unused_faults
+
+        missed_kills = running.take_missed_kills()
+        unused_faults.note(item, missed_kills)
+        unused_faults.fail_for([*missed_kills, *running.waiting_faults()])
+
+
 @pytest.hookimpl(tryfirst=True)  # before the test's clients are asked to cancel their orders
 def pytest_runtest_teardown(item: pytest.Item) -> None:
     """Restart what a test has killed: with two of three nodes dead every later test would fail."""

@@ -160,9 +160,10 @@ def test_a_venue_from_a_file_answers_by_name(tmp_path):
     """Users in any case; what is not there is refused with what is."""
     (tmp_path / "venue.toml").write_text(SMALL)
     said = run_pytest(tmp_path, conftest=FROM_A_FILE, test_own=OF_THE_VENUE)
-    assert "\n16 passed" in said, said
+    assert "\n1 failed, 15 passed" in said, said
+    assert "leaves_orders_behind - Failed: the test req" in said
     assert "test_a_killer_leaves_orders_behind: venue.kill(None) had no effect" in said
-    assert said.count("had no effect") == 1
+    assert said.count(": venue.kill(None) had no effect") == 1
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""pytest's summary lists the faults that never happened, without a failure or a warning."""
+"""A test fails if its single fault never happened, and pytest's summary lists all unused faults."""
 
 import os
 import subprocess
@@ -38,11 +38,12 @@ def test_the_summary_lists_only_the_faults_that_never_happened(tmp_path, options
     (tmp_path / "test_mine.py").write_text(TESTS)
     plugins = ["-p", "pytest_quorate.venue", "-p", "pytest_quorate.lab"]
     done = subprocess.run(
-        [sys.executable, "-m", "pytest", "-q", "-W", "error", *plugins, *options],
+        [sys.executable, "-m", "pytest", "-q", "-rN", "-W", "error", *plugins, *options],
         cwd=tmp_path, capture_output=True, text=True, check=False,
         env=os.environ | {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTHONPATH": str(ROOT)},
     )  # fmt: skip
-    assert done.returncode == 0, done.stdout + done.stderr
+    assert done.returncode == 1, done.stdout + done.stderr
+    assert "_ test_forgets_its_order _" in done.stdout
     _, listed, listed_rate, result = done.stdout.partition(TITLE)[2].splitlines()
     assert listed == (
         "test_mine.py::test_forgets_its_order: "
@@ -52,4 +53,4 @@ def test_the_summary_lists_only_the_faults_that_never_happened(tmp_path, options
         "test_mine.py::test_never_meets_its_rate: "
         "GUEST: with probability 0.5 (seed 7), the connection will close before each response"
     )
-    assert result.startswith("5 passed in")
+    assert result.startswith("1 failed, 4 passed in")
