@@ -19,6 +19,7 @@ from oms.gateways.api.schema import contract as c
 from oms.gateways.api.schema import fields
 from oms.gateways.api.schema import stream_messages as m
 from oms.gateways.api.schema.text import AMOUNTS_KEPT, write_decimal, write_time
+from oms.gateways.api.stream_numbers import write_seq
 from oms.messages import words
 from oms.messages.enums import DayLimit, EventKind
 from oms.messages.event_records import (
@@ -218,7 +219,8 @@ def order_event(
     event, state, _, _ = happened
     kind, time_ns = event.kind, event.timestamp_ns
     described = _order_as_sent(state, names, data, offset)
-    seq, time, word = str(event.topic_seq), write_time(time_ns), words.ORDER_EVENTS[kind]
+    seq = write_seq(event.topic_seq, names.directory)
+    time, word = write_time(time_ns), words.ORDER_EVENTS[kind]
     if kind in _TRADES:
         _, price_scale, quantity_scale = names.label_at(event.instrument_id, time_ns)
         return c.OrderEvent(
@@ -254,7 +256,8 @@ def market_event(data: bytes, offset: int, channel: str, names: Names) -> m.Mark
     _, price_scale, quantity_scale = names.label_at(event.instrument_id, event.timestamp_ns)
     price = partial(_unless_0, scale=price_scale)
     quantity = partial(_unless_0, scale=quantity_scale)
-    head = {"channel": channel, "seq": str(event.topic_seq), "time": write_time(event.timestamp_ns)}
+    seq = write_seq(event.topic_seq, names.directory)
+    head = {"channel": channel, "seq": seq, "time": write_time(event.timestamp_ns)}
     if event.kind == _K.BOOK_TOP:
         top = unpack_book_top(data, offset)
         return m.MarketEvent(

@@ -14,6 +14,7 @@ from oms.gateways.api.calls import Shared
 from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.api.steps import in_steps
 from oms.gateways.api.stream_end import End
+from oms.gateways.api.stream_numbers import write_seq
 from oms.gateways.api.streams.turns import Pacing
 from oms.gateways.grpc.session_call import SessionCall
 from oms.grpc import quorate_pb2 as pb
@@ -50,7 +51,8 @@ class PreviousDay(SessionCall):
             raise Refusal("NOT_FOUND", text)
         if self._after == piece.last_out_seq:
             raise Refusal("NOT_FOUND", End.NEW_DAY.value)
-        return pb.LoggedIn(trading_date=str(self._trading_date), seq=str(self._after))
+        seq = write_seq(self._after, self._shared.venue.names.directory)
+        return pb.LoggedIn(trading_date=str(self._trading_date), seq=seq)
 
     async def run(self, _requests: AsyncIterator[bytes]) -> None:
         """Queue the day's remaining events. Raises: Refusal."""

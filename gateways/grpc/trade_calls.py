@@ -12,6 +12,7 @@ from grpc.aio import ServicerContext
 from oms.gateways.api.calls import Shared
 from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.api.stream_end import End
+from oms.gateways.api.stream_numbers import read_seq
 from oms.gateways.api.streams.stream import Streams
 from oms.gateways.grpc.calls import caller, end_stream, first_message, refuse
 from oms.gateways.grpc.hooks import GrpcHooks, StreamOutlet
@@ -57,6 +58,9 @@ class Trades:
         request = await first_message(requests)
         self._shared.require_leader()
         who, login = caller(self._shared, NAME, context), read_login(request)
+        if login.after:
+            number = read_seq(login.after, self._shared.venue.names.directory)
+            login = login._replace(after=str(number))
         arguments = self._shared, self._streams.pacing, who, self._link
         if 0 < login.resumed_date < self._link.events.trading_date:
             day = PreviousDay(*arguments, trading_date=login.resumed_date, after=int(login.after))

@@ -51,6 +51,15 @@ def check_history(history: object, *, has_start: bool) -> None:
         raise ValueError("history requires from_seq, the position that was stored with it")
 
 
+def require_no_position(starts: Mapping[bytes, int]) -> None:
+    """Reject a stored position without a history, which could skip messages after a restore."""
+    if (start := max(starts.values(), default=0)) > 1:
+        raise ValueError(
+            f"from_seq={start} requires history, because a restore reuses sequence numbers; store"
+            " FeedReader.history with the position and pass it, or read again with from_seq=1"
+        )
+
+
 def read_publishers(addresses: Address | Sequence[Address]) -> list[NodeAddress]:
     """The publishers as nodes to be asked. Their ZeroMQ port follows the one for SoupBinTCP."""
     return [

@@ -214,7 +214,9 @@ def return_after_three_days(venue, key, record, daily, absent):
     for tag in (REPLAY_TOPIC, FOLLOW_TOPIC):
         assert ask(key, "n1", tag, "exec.1|", 2) == (b"1", [[], last, True, last + 1])
     assert ask(key, "n1", REPLAY_TOPIC, "exec.1|", last + 1) == (b"1", [[], last, True])
-    with FeedReader(None, key, "exec.1|", from_seq=2) as feed, pytest.raises(FeedLost):
+    history = ask(key, "n1", REPLAY_TOPIC, "exec.1|", 2, False, True)[1][4]
+    feed = FeedReader(None, key, "exec.1|", from_seq=2, history=history)
+    with feed, pytest.raises(FeedLost):
         feed.next(60)
 
 

@@ -16,6 +16,7 @@ from oms.gateways.api.prices.computed_bars import computed_past, with_past
 from oms.gateways.api.schema import contract as c
 from oms.gateways.api.schema.text import write_decimal, write_time
 from oms.gateways.api.steps import in_steps
+from oms.gateways.api.stream_numbers import write_seq
 from oms.venue.history.queries.minutes import DAY_MINUTES, DAY_NS, MINUTE_NS
 
 PAGE_BARS_MAX: Final = 1_000
@@ -67,7 +68,7 @@ async def bar_page(
     )
     return c.Bars(
         [_describe(one, simulated) async for one in in_steps(reversed(found))],
-        str(snapshot.seq),
+        write_seq(snapshot.seq, venue.names.directory),
         next_before=write_time(next_ns) if has_more else None,
         complete_since=write_time(available_ns) if available_ns else None,
         time_zone=str(interval.zone) if minutes == DAY_MINUTES else None,

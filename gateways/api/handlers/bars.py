@@ -26,6 +26,7 @@ from oms.gateways.api.schema.fields import Time, TradingDate
 from oms.gateways.api.schema.problems import wrong_field
 from oms.gateways.api.schema.text import read_time, write_decimal, write_time
 from oms.gateways.api.steps import in_steps
+from oms.gateways.api.stream_numbers import write_seq
 from oms.venue.history.queries.corporate_actions import Split
 from oms.venue.history.queries.minutes import FOREVER, MINUTE_NS, Bar, TradeRange, join
 
@@ -65,7 +66,7 @@ async def bars(call: Call) -> Answer:
         newest = takewhile(
             lambda bar: bar.event_seq >= day_seq and bar.start_ns >= first_ns, reversed(tape.bars)
         )
-        rows, seq = [*newest][::-1], tape.seq
+        rows, seq = [*newest][::-1], write_seq(tape.seq, venue.names.directory)
         if wanted.adjusted and rows:
             day = TradeRange(from_id=rows[0].first_id, to_id=rows[-1].last_id)
             rows = await adjusted_day(history, symbol, rows, day)
@@ -77,7 +78,7 @@ async def bars(call: Call) -> Answer:
     if wanted.adjusted and rows:
         day = await venue.past_days.trading_period(int(date), instrument_id)
         rows = await adjusted_day(history, symbol, rows, day)
-    return Answer(await _write(rows, from_ns, length, 0))
+    return Answer(await _write(rows, from_ns, length, "0"))
 
 
 async def statistics(call: Call) -> Answer:
@@ -124,7 +125,7 @@ def _describe_action(action: Adjustment) -> c.BarAction:
     return c.BarAction(time, 1, 1, write_decimal(action.per_share, PER_SHARE_SCALE))
 
 
-async def _write(rows: Iterable[Bar], from_ns: int, minutes: int, seq: int) -> c.Bars:
+async def _write(rows: Iterable[Bar], from_ns: int, minutes: int, seq: str) -> c.Bars:
     """Join each so many `minutes` to a bar; leave out bars that begin before `from_ns`."""
     joined: dict[int, Bar] = {}
     async for row in in_steps(rows):
@@ -139,4 +140,4 @@ async def _write(rows: Iterable[Bar], from_ns: int, minutes: int, seq: int) -> c
         open_, high, low, close = (write_decimal(price, _E4) for price in bar[1:5])
         quantity = write_decimal(bar.qty, _E4)
         said.append(c.Bar(write_time(start_ns), open_, high, low, close, quantity))
-    return c.Bars(said, str(seq))
+    return c.Bars(said, seq)

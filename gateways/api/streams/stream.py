@@ -19,6 +19,7 @@ from oms.gateways.api.schema import stream_messages as m
 from oms.gateways.api.schema.field_errors import read_json
 from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.api.stream_end import End
+from oms.gateways.api.stream_numbers import read_seq, write_seq
 from oms.gateways.api.streams.client_stream import ClientStream
 from oms.gateways.api.streams.state_channels import KINDS, StateChannels
 from oms.gateways.api.streams.subscriptions import (
@@ -49,7 +50,8 @@ class Stream(ClientStream):
         self._rights: dict[str, ReadRight] = {}  # Each channel of an account has one.
 
     def _heartbeat(self) -> bytes:
-        seqs = {name: str(one.channel.seq) for name, one in self._channels.items()}
+        directory = self._shared.venue.names.directory
+        seqs = {name: write_seq(one.channel.seq, directory) for name, one in self._channels.items()}
         return _encode(m.Heartbeat(seqs))
 
     async def obey(self, text: bytes) -> None:
@@ -101,10 +103,11 @@ class Stream(ClientStream):
     async def _subscribe(self, name: str, what: str, asked: m.Subscribe) -> None:
         venue = self._shared.venue
         self.leave(name)
-        if asked.after is not None:
+        after = None if asked.after is None else read_seq(asked.after, venue.names.directory)
+        if after is not None:
             await venue.recovery.before_query()
         if asked.channel != "orders":
-            await self._start(name, MarketSubscription(self, await venue.market(what)), asked.after)
+            await self._start(name, MarketSubscription(self, await venue.market(what)), after)
             return
         account_id = venue.accounts.id_of(self.who.asker, what)
         right = self.right_to(account_id)
@@ -114,11 +117,12 @@ class Stream(ClientStream):
         if not right.holds():  # A load can take seconds.
             raise no_longer_readable(name)
         self._rights[name] = right
-        await self._start(name, OrdersSubscription(self, channel, right), asked.after)
+        await self._start(name, OrdersSubscription(self, channel, right), after)
 
-    async def _start(self, name: str, subscription: Subscription, after: str | None) -> None:
-        seq = subscription.channel.seq if after is None else int(after)
-        begin = partial(self.say, _encode(m.Subscribed(name, str(seq))))
+    async def _start(self, name: str, subscription: Subscription, after: int | None) -> None:
+        seq = subscription.channel.seq if after is None else after
+        confirmation = m.Subscribed(name, write_seq(seq, self._shared.venue.names.directory))
+        begin = partial(self.say, _encode(confirmation))
         self._resuming[name] = subscription
         try:
             await subscription.start(seq, begin)

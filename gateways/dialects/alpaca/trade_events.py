@@ -13,6 +13,7 @@ from oms.gateways.api.following.channels import Channel
 from oms.gateways.api.schema.problems import Refusal, wrong_field
 from oms.gateways.api.schema.text import NS, read_time, write_time
 from oms.gateways.api.stream_end import End
+from oms.gateways.api.stream_numbers import read_seq, write_seq
 from oms.gateways.api.streams.stream import Stream
 from oms.gateways.dialects import incomplete, queries
 from oms.gateways.dialects.alpaca import parameters
@@ -56,15 +57,18 @@ def _event_id(time_ns: int, place: int) -> str:
 
 def _read_place(request: DialectRequest, name: str) -> int | None:
     """The place in an event ID. Raises: Refusal."""
-    text = request.parameters.get(name)
-    if text is None:
-        return None
+    return _read_id(request, name)[1] if name in request.parameters else None
+
+
+def _read_id(request: DialectRequest, name: str) -> tuple[int, int]:
+    """The time in milliseconds and the place in an event ID. Raises: Refusal."""
+    text = request.parameters[name]
     if len(text) != _ID_LENGTH or not set(text.upper()) <= set(_ALPHABET):
         raise wrong_field(name, "must be the event_id of an event")
     number = 0
     for character in text.upper():
         number = number * len(_ALPHABET) + _ALPHABET.index(character)
-    return number % (1 << _PLACE_BITS)
+    return divmod(number, 1 << _PLACE_BITS)
 
 
 async def _numbers_and_times(channel: Channel, from_seq: int) -> list[tuple[int, int]]:
@@ -113,7 +117,20 @@ async def _read_span(request: DialectRequest, channel: Channel) -> _Span:
         events = await _numbers_and_times(channel, span.after_seq + 1)
         if not events or events[0][0] > span.after_seq + 1:
             raise Refusal("NOT_FOUND", "the events after since_id are no longer kept")
+    if request.call.venue.names.directory.history:
+        await _reject_lost_event(request, channel)
     return span
+
+
+async def _reject_lost_event(request: DialectRequest, channel: Channel) -> None:
+    """A restored venue has given the place of a lost event to a later one. Raises: Refusal."""
+    time_ms, place = _read_id(request, "since_id")
+    if time_ms > request.call.venue.names.directory.restored_ns // NS_PER_MS or place < 2:
+        return
+    events = await _numbers_and_times(channel, place // 2)
+    if [(seq, time_ns // NS_PER_MS) for seq, time_ns in events[:1]] != [(place // 2, time_ms)]:
+        text = "since_id is from before a restore, and the venue does not have its event"
+        raise Refusal("NOT_FOUND", text)
 
 
 class _EventSource:
@@ -133,11 +150,10 @@ class _EventSource:
 
     async def _pieces(self, stream: Stream) -> AsyncIterator[bytes]:
         command = {"op": "subscribe", "channel": "orders", "account": self._account}
+        command["after"] = write_seq(self._seq, self._request.call.venue.names.directory)
         right = stream.right_to(self._account_id)
         # A subscription with many past events waits until this loop has taken some of them.
-        subscribing = asyncio.ensure_future(
-            stream.read(_only(encode(command | {"after": str(self._seq)})), stream.obey)
-        )
+        subscribing = asyncio.ensure_future(stream.read(_only(encode(command)), stream.obey))
         try:
             async for pieces in stream.translated(self, has_heartbeats=True):
                 for piece in pieces:
@@ -165,7 +181,8 @@ class _EventSource:
         return [b"data: " + encode(event) + b"\n\n" for event in events]
 
     async def _events(self, message: JsonMessage, time_ns: int) -> list[JsonMessage]:
-        span, self._seq = self._span, int(message["seq"])
+        span, directory = self._span, self._request.call.venue.names.directory
+        self._seq = read_seq(message["seq"], directory)
         if time_ns < span.since_ns:
             return []
         updates = await self._updates.translate(self._request, message)

@@ -181,7 +181,9 @@ def nodes(folder: Path) -> Iterator[list[FakeNode]]:
 
 
 def reader(nodes: list[FakeNode], folder: Path, from_seq: int | None) -> FeedReader:
-    feed = FeedReader([node.address for node in nodes], folder, [TOPIC], from_seq=from_seq)
+    history = nodes[0].history if from_seq == 2 else None
+    addresses = [node.address for node in nodes]
+    feed = FeedReader(addresses, folder, [TOPIC], from_seq=from_seq, history=history)
     for node in nodes:
         assert node.subscribed.wait(WAIT_S)
     for link in feed._links.all:  # one that is not connected yet is not asked

@@ -82,7 +82,7 @@ def test_a_reader_resumes_exactly_after_any_message(connect):
 
 def test_each_topic_has_its_own_position(connect):
     starts = {"md.ELM|": 34, "exec.1|": 31}
-    with connect(list(starts), from_seq=starts) as feed:
+    with connect(list(starts), from_seq=starts, history=HISTORY) as feed:
         for count in range(7):
             assert sum(map(feed.next_seq, starts)) == 65 + count
             take(feed, 1)
@@ -96,7 +96,7 @@ def test_invalid_positions_are_rejected(connect, tmp_path):
     for start in (-1, 1 << 63, {}, {TOPIC: 1, "md.OAK|": 1}):
         with pytest.raises(ValueError, match="from_seq must"):
             connect(TOPIC, from_seq=start)
-    for options in ({"history": HISTORY}, {"history": 12, "from_seq": 1}):
+    for options in ({"history": HISTORY}, {"from_seq": 2}, {"history": 12, "from_seq": 1}):
         with pytest.raises(ValueError, match="history"):
             connect(TOPIC, **options)
     with pytest.raises(ValueError, match="do not apply to market data gateways"):
@@ -159,8 +159,8 @@ def test_a_quiet_gateway_is_current_although_it_never_ends_a_poll(nodes, tmp_pat
 
 @both_keys
 def test_a_position_beyond_the_end_is_not_current(nodes, connect):
-    with connect(TOPIC, from_seq=37) as feed:
-        idle_until(feed, lambda: feed.history)
+    with connect(TOPIC, from_seq=37, history=HISTORY) as feed:
+        idle_until(feed, lambda: feed._inbox.is_checked)
         assert (feed.next(0.1), feed.is_current) == (None, False)
         set_all(nodes, has=(1, 37))
         nodes[0].publish(frame(37))
@@ -207,7 +207,7 @@ def test_the_stored_position_1_is_exact(nodes, connect):
 def test_nothing_is_lost_while_a_node_is_still_indexing(nodes, connect):
     set_all(nodes[:2], has=(30, 35))
     nodes[2].is_busy = True
-    with connect(TOPIC, from_seq=2) as feed:
+    with connect(TOPIC, from_seq=2, history=HISTORY) as feed:
         idle_until(feed, lambda: nodes[2].asked >= 3)
         nodes[2].is_busy = False
         assert take(feed, 34) == list(range(2, 36))
@@ -286,7 +286,7 @@ def test_a_key_is_invalid_if_a_majority_rejects_it(nodes, connect, monkeypatch, 
 
 def test_a_pause_does_not_make_the_other_nodes_look_absent(nodes, connect, monkeypatch):
     set_all(nodes, is_busy=True)
-    with connect(TOPIC, from_seq=2) as feed:
+    with connect(TOPIC, from_seq=2, history=HISTORY) as feed:
         idle_until(feed, lambda: all(node.asked for node in nodes))
         monkeypatch.setattr(feed_links, "ABSENT_S", 0.05)
         later = time.monotonic() + 10
@@ -302,7 +302,7 @@ def test_a_node_that_keeps_failing_does_not_stall_a_reader(
     monkeypatch.setattr(feed_requests, patience, 0.1)
     set_all(nodes, has=(11, 35))
     set_all(nodes[2:], has_leader=has_leader, **{fault: True})
-    with connect(TOPIC, from_seq=2) as feed:
+    with connect(TOPIC, from_seq=2, history=HISTORY) as feed:
         with pytest.raises(FeedLost, match="2 to 10"):
             feed.next(WAIT_S)
         assert take(feed, 25) == list(range(11, 36))

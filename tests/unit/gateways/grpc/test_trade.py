@@ -17,7 +17,7 @@ from oms.gateways.grpc.trade_login import TradeLogin
 from oms.grpc import quorate_pb2 as pb
 from oms.grpc.quorate_pb2_grpc import QuorateStub
 from oms.messages.admin_commands import DepositCash, Grant, OpenSession, SetSession
-from oms.messages.commands import Act, Named
+from oms.messages.commands import Act, Named, Restore
 from oms.messages.commands import Login as LoginCommand
 from oms.messages.enums import Entitlement, EventKind, Protocol, SelfTrade, SessionOption
 from oms.messages.event_records import pick, unpack_terms
@@ -26,7 +26,7 @@ from oms.venue.link.window import LoggedIn
 from oms.venue.metrics.sheet import Sheet
 from oms.venue.plane.link import Window
 from tests.support.prometheus import values
-from tests.unit.gateways.grpc.served_grpc import Refused, ServedGrpc, order, play
+from tests.unit.gateways.grpc.served_grpc import Refused, ServedGrpc, Trading, order, play
 from tests.unit.gateways.http.test_http_who import administrator
 from tests.unit.gateways.readers import as_owner
 from tests.unit.gateways.test_order_changes import split
@@ -486,5 +486,24 @@ def test_the_repeat_of_a_rejected_request_returns_its_own_id_and_reason() -> Non
             await served.call("GetOrder", named("b"))
         assert rejected.value.reason == "QUANTITY_ABOVE_MAX"
         trading.stream.cancel()
+
+    play(scenario)
+
+
+def test_a_call_does_not_resume_at_a_number_from_before_a_restore() -> None:
+    async def scenario(served: ServedGrpc) -> None:
+        served.venue.apply([Restore(42, 10**14, 0)])
+        await served.log_in()
+        trading = served.trade(enter("a"), enter("b"))
+        first, second = [(await trading.until("ACCEPTED"))[-1] for _ in range(2)]
+        assert (first.seq, second.seq) == ("420000000000001", "420000000000002")
+        date = str(served.venue.engine.directory().trading_date)
+        for after in (first.seq, "1"):
+            login = pb.TradeRequest(login=pb.TradeLogin(after=after, trading_date=date))
+            resumed = Trading(served.trade().stream, [login])
+            if after == first.seq:
+                assert await resumed.until("ACCEPTED") == [second]
+        await resumed.send()
+        assert "NOT_FOUND: seq 1 is from before a restore" in await resumed.ended()
 
     play(scenario)

@@ -1,11 +1,18 @@
 """Alpaca's trade updates use its words, on the WebSocket and as server-sent events."""
 
+import asyncio
+import json
+
+from oms.gateways.api.schema.text import read_time
+from oms.gateways.dialects.alpaca.trade_events import _event_id
+from oms.messages.commands import Restore
 from oms.messages.enums import Side
 from oms.messages.link import GetAccount
 from tests.support.documented import check
 from tests.unit.gateways.dialects.alpaca import alpaca_trading_table as table
 from tests.unit.gateways.dialects.alpaca.alpaca_trader import (
     ACCOUNT_ID,
+    WAIT_S,
     AlpacaTrader,
     column,
     values,
@@ -64,7 +71,7 @@ def test_a_triggered_stop_keeps_its_type_and_a_restatement_is_no_event():
     play(scenario)
 
 
-def test_a_client_resumes_by_event_id_or_by_time_at_another_gateway():
+def test_a_client_resumes_by_event_id_or_by_time_at_another_gateway(tmp_path):
     async def scenario(served):
         bot = AlpacaTrader(served)
         async with bot.events() as stream:
@@ -75,7 +82,7 @@ def test_a_client_resumes_by_event_id_or_by_time_at_another_gateway():
             events = await stream.take(5)
         ids, times = column(events, "event_id"), column(events, "at")
         assert ids == sorted(set(ids))
-        await served.restart()
+        await bot.market.use_database(tmp_path)
         bot.market.pass_time(2)
         for query, expected in (
             ({"since_id": ids[0], "until_id": ids[2]}, events[1:3]),
@@ -116,5 +123,45 @@ def test_a_position_excludes_fills_that_happen_while_the_node_is_asked(monkeypat
             await bot.other_enters("BUY", 1, 101)
             events = await stream.take(3)
         assert column(events, "position_qty") == ["999999", "999997", "999994"]
+
+    play(scenario)
+
+
+def test_no_stream_resumes_at_a_position_that_a_restore_has_reused():
+    async def first_of(served, after, count):
+        account = served.server._service.venue.names.accounts[ACCOUNT_ID]
+        wanted = {"op": "subscribe", "channel": "orders", "account": account, "after": after}
+        async with asyncio.timeout(WAIT_S), served.stream() as socket:
+            await socket.send(json.dumps(wanted))
+            messages = []
+            while len(messages) < count:
+                message = json.loads(await socket.recv())
+                messages += [message] * (message["type"] != "heartbeat")
+            return messages
+
+    async def scenario(served):
+        bot = AlpacaTrader(served)
+        await bot.enter(limit_price=91)
+        bot.market.pass_time(1)
+        served.venue.apply([Restore(42, 10**14, 0)])
+        await served.restart()
+        bot.market.pass_time(1)
+        for price in (92, 93):
+            await bot.enter(limit_price=price)
+        async with bot.events(since="2001-01-01") as stream:
+            kept, *later = await stream.take(3)
+        for count, event in enumerate((kept, later[0])):
+            async with bot.events(since_id=event["event_id"]) as stream:
+                assert await stream.take(1) == [later[count]]
+        lost_id = _event_id(read_time(kept["at"]), 2 * 2 + 1)  # It is the account's second event.
+        assert "restore" in await bot.error("GET", "/events/trades", 404, since_id=lost_id)
+
+        await served.log_in("U2", "P2")
+        for stale in ("2", "410000000000002"):
+            assert column(await first_of(served, stale, 1), "code") == ["NOT_FOUND"]
+        seqs = [f"42000000000000{number}" for number in range(4)]
+        assert column(await first_of(served, "0", 4), "seq") == seqs
+        assert column(await first_of(served, seqs[2], 2), "seq") == seqs[2:]
+        assert (await served.call("GET", "/v1/instruments/OAK/bars")).body["seq"] > seqs[0]
 
     play(scenario)
