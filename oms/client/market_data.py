@@ -14,6 +14,9 @@ from collections.abc import AsyncIterator, Iterator, Sequence
 from pathlib import Path
 from typing import Final, Protocol, Self, cast
 
+import numpy as np
+
+from oms.client import feed_prices
 from oms.client.addresses import Address, read_addresses
 from oms.client.errors import ConnectionLost, FeedLost
 from oms.client.feed import FeedMessage, FeedReader, ItchPackets
@@ -49,29 +52,32 @@ class Book(ItchBook):
     def best(self) -> tuple[PriceUnits, int, PriceUnits, int]:
         """The bid price, bid quantity, ask price and ask quantity. An empty side has zeros."""
         bid, bid_qty, ask, ask_qty = super().best
+        self._note("best", bid, ask)
         return PriceUnits(bid), bid_qty, PriceUnits(ask), ask_qty
 
     @property
     def prices(self) -> tuple[PriceUnits, PriceUnits, PriceUnits]:
         """The day's last, lowest and highest trade price, or zeros without trades."""
         last, lowest, highest = map(PriceUnits, super().prices)
+        self._note("prices", last, lowest, highest)
         return last, lowest, highest
 
     @property
     def call(self) -> tuple[PriceUnits, int, int, str]:
         """The current auction's price, volume, imbalance and imbalance side."""
         price, volume, imbalance, side = super().call
+        self._note("call", price)
         return PriceUnits(price), volume, imbalance, side
 
     @property
     def bids(self) -> Records:
         """The buy levels, best first, with the columns `price`, `qty` and `orders`."""
-        return table_of(self.levels_since(False), LEVEL)
+        return self._table("bids", self.levels_since(False), LEVEL)
 
     @property
     def asks(self) -> Records:
         """The sell levels, best first, with the columns `price`, `qty` and `orders`."""
-        return table_of(self.levels_since(True), LEVEL)
+        return self._table("asks", self.levels_since(True), LEVEL)
 
     @property
     def orders(self) -> Records:
@@ -79,7 +85,7 @@ class Book(ItchBook):
 
         Orders at the same price are listed by time priority.
         """
-        return table_of(self.standing(), ORDER)
+        return self._table("orders", self.standing(), ORDER)
 
     @property
     def trades(self) -> Records:
@@ -88,7 +94,15 @@ class Book(ItchBook):
         The columns are `number`, `time_ns` (since midnight), `match_id`, `price`, `qty` and `side`
         (of the incoming order).
         """
-        return table_of(self.trades_view(), TRADE)
+        return self._table("trades", self.trades_view(), TRADE)
+
+    def _table(self, kind: str, rows: bytes | memoryview, row: np.dtype[np.void]) -> Records:
+        table = table_of(rows, row)
+        self._note(kind, *table["price"][:1].tolist())
+        return table
+
+    def _note(self, kind: str, *prices: int) -> None:
+        feed_prices.note(self.symbol, kind, prices.__iter__)
 
     def __repr__(self) -> str:
         texts = {

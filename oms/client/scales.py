@@ -6,10 +6,11 @@ unit. A number is never converted differently because of its size, since a wrong
 """
 
 import operator
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from decimal import Decimal
 from typing import Final, SupportsIndex, cast
 
+from oms.client import feed_prices
 from oms.client.computed_prices import UnitPrice
 from oms.client.instrument_units import ORDINARY, InstrumentUnits, units_of_scale
 from oms.client.orders import Executed, Order
@@ -40,8 +41,10 @@ class Scales:
         self.for_printing: dict[str, int] = {}  # The program can add entries.
         self.units: dict[str, InstrumentUnits] = {}  # An instrument without an entry is ordinary.
         self.strict_prices = True
-        # An in-process market, whose books have plain integers, provides a symbol's quoted price.
-        self.quoted_price: Callable[[str], int] = lambda _: 0
+        # An in-process market, whose books have plain integers, provides a symbol's bid and ask.
+        self.best_prices: Callable[[str], list[int]] = lambda _: [0, 0]
+        self.open_orders: Callable[[], Iterable[Order]] = tuple
+        self._order_prices: dict[str, int] = {}  # Each is that of the symbol's last limit order.
         self._scales: dict[str, int] = {}
         self._stated: dict[str, InstrumentUnits] = {}
         self._prices: dict[str, int] = {}
@@ -81,6 +84,8 @@ class Scales:
 
     def note_order(self, order: Order) -> None:
         symbol = order.symbol.strip()
+        if order.price != MARKET:
+            self._order_prices[symbol] = order.price
         if self._first_urns.get(symbol, 0) is None:
             self._first_urns[symbol] = order.urn
 
@@ -131,17 +136,34 @@ class Scales:
         return units.read_price(symbol, name, price, is_distance=name in _DISTANCES)
 
     def _market_price(self, symbol: str) -> int:
-        return int(self._prices.get(symbol, 0) or self.quoted_price(symbol))
+        if last := self._prices.get(symbol, 0):
+            return int(last)
+        bid, ask = self.best_prices(symbol)
+        return int(bid) if 0 < ask <= 2 * bid else 0  # An ask near the bid shows that it is real.
 
     def _check_size(
         self, symbol: str, price: float | Decimal | str, former: int, units: InstrumentUnits
     ) -> None:
         """Results such as `1.01 * price` and `str(price)` have no mark, but their size tells."""
         size = float(price)
-        if size >= _PLACEHOLDER_UNITS / 2 and units.price_decimals:
-            for known in (int(former), self._market_price(symbol)):
-                if known >= _PLACEHOLDER_UNITS and known / 2 <= size <= known * 2:
-                    raise counts_units_error(price, units.price_decimals)
+        if not units.price_decimals:
+            return
+        market = self._market_price(symbol)
+        known = [market] if market else []
+        if size >= _PLACEHOLDER_UNITS / 2:
+            others = [former] if market else [former, *self._other_prices(symbol)]
+            known += [int(one) for one in others if one >= _PLACEHOLDER_UNITS]
+        if any(one / 2 <= size <= one * 2 for one in known):
+            raise counts_units_error(price, units.price_decimals)
+
+    def _other_prices(self, symbol: str) -> list[int]:
+        """The prices that the program can have read, apart from those of its fills."""
+        if symbol not in self._order_prices:  # An earlier process can have entered orders.
+            for order in self.open_orders():
+                if order.symbol.strip() == symbol and order.price != MARKET:
+                    self._order_prices[symbol] = order.price
+        own = self._order_prices.get(symbol, 0)
+        return [own, *self.best_prices(symbol), *feed_prices.latest(symbol)]
 
     def _check_unit(self, symbol: str, name: str, price: Price, units: InstrumentUnits) -> None:
         """Reject a price that is nearer to the market as a result such as `price / 10_000`."""

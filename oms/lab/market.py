@@ -238,21 +238,19 @@ class Market(FaultInjection):
     def _inform(self, client: Client | AsyncClient) -> None:
         """Give a new client what it needs to print prices, and to check their units."""
         scales, scaled = client.session.drafts.scales, self._scaled_units()
-        scales.quoted_price = self._quoted_price
+        scales.best_prices = self._best_prices
         for one in self._venue.directory.views.instruments:
             symbol = one.symbol.strip("\0 ")
             client.quantity_scales[symbol] = one.quantity_scale
             if scaled is not None:
                 scales.state_units(symbol, InstrumentUnits(*astuple(scaled)))
 
-    def _quoted_price(self, symbol: str) -> int:
-        """The best bid, or 0 unless an offer near it shows that the bid is realistic."""
+    def _best_prices(self, symbol: str) -> list[int]:
         try:
             book = self.book(symbol, depth=1)
         except InvalidArgument:  # The venue rejects an order for an unknown symbol.
-            return 0
-        is_quoted = book.bids and book.asks and book.asks[0].price <= 2 * book.bids[0].price
-        return book.bids[0].price if is_quoted else 0
+            return [0, 0]
+        return [side[0].price if side else 0 for side in (book.bids, book.asks)]
 
     def _check_user(self, user: str) -> None:
         check_user(user, self._venue.directory.views)

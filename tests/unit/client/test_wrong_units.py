@@ -17,6 +17,7 @@ from oms.client import (
     PriceUnits,
     QuantityUnits,
     Terms,
+    feed_prices,
     price_units,
 )
 from oms.errors import InvalidArgument
@@ -320,6 +321,38 @@ def test_an_unmarked_number_of_units_is_recognized_by_its_size():
     bought.wait(1)
     with pytest.raises(ValueError, match="count price units"):
         client.enter(*SELL, bought.avg_price)
+
+
+@pytest.mark.parametrize(
+    "source", ["order", "earlier order", "one-sided book", "market data", "feed", "cheap fill"]
+)
+def test_a_multiple_of_any_returned_price_is_recognized(source, monkeypatch):
+    monkeypatch.setattr(feed_prices, "_READERS", {})
+    market = Market(CONFIG)
+    feed, books = market.feed("md.AA|"), market.market_data("AA")
+    client = market.client("A")
+    if source == "cheap fill":
+        market.client("B").enter(*SELL, "0.03")
+        client.enter(*BUY, "0.03").wait(1)
+        price = PriceUnits(300)
+    else:
+        order = (client if "order" in source else market.client("B")).enter(*BUY, "10.00")
+        order.outcome(1)
+        price = order.price
+    if source == "earlier order":
+        client.close()
+        client = market.client("A")
+    elif source == "market data":
+        while books.next(0.1):
+            price = books["AA"].best[0]
+    elif source == "feed":
+        price = feed.next(1).bid_price
+    if source != "one-sided book":  # A client of a real venue has no book.
+        client.session.drafts.scales.best_prices = lambda _: [0, 0]
+    for computed in (1.01 * price, Decimal("1.01") * price, price * 101 / 100):
+        with pytest.raises(ValueError, match="count price units"):
+            client.enter(*BUY, computed)
+    assert client.enter(*BUY, price / 10_000).price == price
 
 
 def advised(message, value=None):
