@@ -2,7 +2,8 @@
 
 Called by `reports.py`. Without a trade, the close is the price that the engine had at the day's
 end. That price is derived from the last earlier trade and from the administrators' commands up to
-the day's end, so nothing that happens later can change it.
+the day's end, so nothing that happens later can change it. A trade that is busted after its day is
+left out if the report includes the day of the bust.
 """
 # ruff: noqa: S608 - No query contains a value.
 
@@ -38,6 +39,18 @@ FROM fill_rows AS f NOT INDEXED CROSS JOIN entries AS e ON e.event_seq = f.event
 WHERE f.event_seq BETWEEN :open_seq AND :close_seq AND f.instrument_id = :id AND f.pair > 0
   AND f.busted_seq IS NULL ORDER BY f.event_seq DESC LIMIT 1
 """
+_BUSTED_LATER: Final = """
+SELECT DISTINCT trading_date, instrument_id
+FROM fill_rows INDEXED BY busted_fills CROSS JOIN days USING (day)
+WHERE busted_seq > days.last_seq AND busted_seq <= :last_seq
+"""
+_REMAINING_TRADES: Final = """
+SELECT price_e4, quantity_e4, f.value_e4
+FROM market_rows AS b CROSS JOIN fill_rows AS f NOT INDEXED
+WHERE b.trading_date = :date AND b.instrument_id = :id AND f.instrument_id = :id AND pair > 0
+  AND event_seq BETWEEN open_seq AND close_seq AND (busted_seq IS NULL OR busted_seq > :last_seq)
+ORDER BY event_seq
+"""
 _LAST_GAP: Final = f"""
 SELECT coalesce(max(log_index * {PLACES}), 0) FROM gaps WHERE log_index * {PLACES} < :end
 """
@@ -64,15 +77,29 @@ class _Price(NamedTuple):
 
 def read(search: Search) -> Found:
     after_date, spans, closes = search.number(0), spans_by_date(search), _Closes(search)
+    busted_later = set(search.run(_BUSTED_LATER))
     for (date,) in search.run(_DATES, after_date=after_date).fetchall():
         span, after_id = spans[date], search.number(1) if date == after_date else 0
         for row in search.run(search.query, date=date, after_id=after_id, end=span.end):
             _, symbol, *_, trades, _, _, instrument_id = row
-            if trades:
+            is_outdated = (date, instrument_id) in busted_later
+            if is_outdated and (figures := _count_again(search, date, instrument_id)):
+                yield date, symbol, *figures, "TRADE", date, instrument_id
+            elif trades and not is_outdated:
                 yield row
             elif not closes.was_delisted(instrument_id, span):
                 close, source = closes.without_trade(instrument_id, date, span)
                 yield date, symbol, None, None, None, close, 0, 0, 0, source, date, instrument_id
+
+
+def _count_again(search: Search, date: int, instrument_id: int) -> tuple[int | None, ...]:
+    """Return the columns from `open` to `trades`, or nothing if every trade is busted."""
+    first = high = low = last = volume = value = count = 0
+    for last, qty, worth in search.run(_REMAINING_TRADES, date=date, id=instrument_id):
+        first, high, low = first or last, max(high, last), min(low or last, last)
+        volume, value, count = volume + qty, value + worth, count + 1
+    sums = (one if one < 1 << 63 else None for one in (volume, value))  # As in `market_rows`.
+    return (first, high, low, last, *sums, count) if count else ()
 
 
 class _Closes:

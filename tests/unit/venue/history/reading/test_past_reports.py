@@ -127,12 +127,29 @@ def test_a_bust_after_the_close_belongs_to_the_next_day(store: Path) -> None:
     ]
     days.start_day(20260303, "2026-03-03")
     assert picked(rows(store, days, "market", *MONDAY)[:1], "volume") == [("5",)]
+    assert picked(rows(store, days, "market", "--from", MONDAY[1])[:1], "volume") == [("0",)]
     for dates, busted in (MONDAY, ""), (TUESDAY, "BUSTED"), (("--from", MONDAY[1]), "BUSTED"):
         trades = rows(store, days, "trades", *dates)
         assert picked(trades, "trading_date", "busted") == [("2026-03-02", busted)]
         assert (
             picked(rows(store, days, "orders", *dates), "busted") == [("5" if busted else "0",)] * 2
         )
+
+
+def test_the_market_omits_a_trade_whose_later_bust_is_in_the_report(store: Path) -> None:
+    days = DaysByHand("2026-03-02 14:00:00")
+    for qty, price in (5, "10.00"), (7, "9.00"), (2, "11.00"):
+        days.order("NRTH", SELL, qty, price)
+        days.order("STH", BUY, qty, price)
+    days.end_day()
+    days.bust(3)
+    days.start_day(20260303, "2026-03-03")
+    columns = "open", "high", "low", "close", "volume", "value", "trades"
+    for dates, expected in (
+        (MONDAY, ("10", "11", "9", "11", "14", "135", "3")),
+        (("--from", MONDAY[1]), ("10", "10", "9", "9", "12", "113", "2")),
+    ):
+        assert picked(rows(store, days, "market", *dates)[:1], *columns) == [expected]
 
 
 def test_a_days_order_events_have_the_parties_of_their_time(store: Path) -> None:
