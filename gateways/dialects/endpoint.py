@@ -6,6 +6,7 @@ error, has the dialect's form.
 
 import re
 from collections.abc import Callable, Iterable, Mapping
+from functools import partial
 from typing import Final, NamedTuple
 
 from oms.gateways.api.auth import limits
@@ -123,12 +124,15 @@ class DialectEndpoint:
         check_parameters(operation, dialect.takes, parameters)
         if not callable(operation.answer):
             return Response(200, operation.answer)
-        if kind == "reads":
-            await self.shared.venue.recovery.before_query()
-        elif dialect.expiry_ns is not None:
+        if kind != "reads" and dialect.expiry_ns is not None:
             deadline_ns = self.shared.venue.requests.in_log_time(dialect.expiry_ns(parameters))
             who = who._replace(asker=who.asker.until(deadline_ns))
-        result = await operation.answer(self.request(who, parameters, peer, signed))
+        request = self.request(who, parameters, peer, signed)
+        if kind == "reads":
+            query = request._replace(needs_complete_orders=not operation.is_streamed)
+            result = await self.shared.venue.recovery.answer(partial(operation.answer, query))
+        else:
+            result = await operation.answer(request)
         if isinstance(result, StreamedResponse):
             return Response(200, OpenedResponse(result, who), result.headers)
         return result if isinstance(result, Response) else Response(200, result)

@@ -136,10 +136,13 @@ def amount(request: DialectRequest, name: str) -> Decimal:
         raise wrong_field(name, wrong(str(error)).errors[0].detail) from None
 
 
-def orders(request: DialectRequest, **query: object) -> AsyncIterator[c.Order]:
+async def orders(request: DialectRequest, **query: object) -> AsyncIterator[c.Order]:
     """Yield the account's orders in steps. `query` has parameters of `GET /v1/orders`."""
     wanted = convert(_with_defaults(request, query), order_lists.OrdersWanted, strict=False)
-    return order_lists.all_orders(request.call, wanted)
+    async for order in order_lists.all_orders(request.call, wanted):
+        if request.needs_complete_orders:
+            request.call.venue.recovery.require_complete(order)
+        yield order
 
 
 async def executions(request: DialectRequest) -> AsyncIterator[c.Execution]:

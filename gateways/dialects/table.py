@@ -47,6 +47,7 @@ class DialectRequest(NamedTuple):
     limits: Limits
     pending_buys: PendingBuys
     has_safeguards: bool  # See `Dialect`.
+    needs_complete_orders: bool = False  # A cancel or a stream must not depend on the database.
 
     async def perform(
         self,
@@ -62,6 +63,8 @@ class DialectRequest(NamedTuple):
         if answer.is_repeat and not self.has_safeguards:
             raise Refusal("CLIENT_ORDER_ID_USED", "an earlier request has the same client order ID")
         assert isinstance(answer.said, kind)
+        if self.needs_complete_orders:
+            self.call.venue.recovery.require_complete(answer.said)
         return answer.said
 
     def word(self, name: str, words: Mapping[str, _W]) -> _W:

@@ -14,13 +14,15 @@ from msgspec.structs import replace
 from oms.gateways.api.nodes.questions import Questions
 from oms.gateways.api.nodes.reader import EventReader
 from oms.messages.directory_parts import RowSelection, session_in
-from oms.messages.enums import EventKind
+from oms.messages.enums import CommandKind, EventKind
+from oms.messages.event_records import unpack_event
 from oms.messages.link import GetDirectory
 from oms.messages.views import Directory
 from oms.messages.words import NS_PER_MS
 
 FRESH_MS: Final = 1_000
 _COMMANDS_MAX: Final = 4_096
+_MOVES_SHARES: Final = frozenset((CommandKind.DEPOSIT_SHARES, CommandKind.TRANSFER))
 
 
 class RecentDirectory:
@@ -38,9 +40,12 @@ class RecentDirectory:
         self._queries: dict[tuple[int, int], asyncio.Event] = {}
         # The event numbers and times of the latest administrative commands.
         self.commands: deque[tuple[int, int]] = deque([(0, 0)], maxlen=_COMMANDS_MAX)
+        self.shares_moved_seq = 0  # The last observed deposit, withdrawal or transfer of shares.
         reader.handlers[int(EventKind.ADMIN_APPLIED)] = self._note_change
 
-    def _note_change(self, _data: bytes, _offset: int) -> None:
+    def _note_change(self, data: bytes, offset: int) -> None:
+        if unpack_event(data, offset).qty in _MOVES_SHARES:
+            self.shares_moved_seq = self._reader.event_seq
         self.commands.append((self._reader.event_seq, self._reader.time_ns))
 
     async def read(self, min_seq: int = 0, *, session_id: int = 0) -> Directory:

@@ -1,17 +1,20 @@
 """Restores from the reporting database what a gateway cannot get from the nodes after a restart.
 
 These are the instruments' earlier scales, and the early history of orders that are older than the
-nodes' events. The transports call `before_query`. Only the first queries wait for a database that
-is behind, and later ones read again whatever was missing. Orders and cancels never wait for it.
+nodes' events. The transports run each query through `answer`. A query for an order that the
+database has yet to complete is rejected. Orders and cancels never wait for the database.
 """
 
 import asyncio
+from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import Final
 from weakref import WeakKeyDictionary
 
 from oms.gateways.api.nodes.reader import EventReader
 from oms.gateways.api.orders.order_states import OrderStates
+from oms.gateways.api.schema import contract as c
+from oms.gateways.api.schema.problems import Refusal
 from oms.gateways.api.stored.delistings import Delistings
 from oms.gateways.api.stored.past_days import PastDays
 from oms.gateways.api.stored.scale_history import ScaleHistory
@@ -31,6 +34,10 @@ _SETS_LAST_PRICE: Final = frozenset((
     CommandKind.SET_SCALES, LaterKind.SET_LAST_PRICE, LaterKind.SPLIT_SHARES,
     LaterKind.PAY_DIVIDEND,
 ))  # fmt: skip
+
+
+class _IncompleteOrder(Refusal):
+    """A result would have an order whose time of entry, fee and average price are unknown."""
 
 
 class Recovery:
@@ -98,6 +105,29 @@ class Recovery:
         if await self._database.has_event(needed_seq):
             self._confirmed_seq = needed_seq
         return self._confirmed_seq < needed_seq
+
+    async def answer[T](self, query: Callable[[], Awaitable[T]]) -> T:
+        """Run a query that calls `require_complete`, twice if necessary. Raises: Refusal."""
+        await self.before_query()
+        try:
+            return await query()
+        except _IncompleteOrder:
+            await self._database.catch_up(0, is_fresh=True)
+        self._retry_at = 0.0
+        await self.before_query()
+        return await query()
+
+    def require_complete(self, result: object) -> None:
+        """Reject a result with an order that the database will complete. Raises: Refusal."""
+        if not self._incomplete or not self._database.is_offered or self._database.is_turned_off():
+            return
+        for order in _orders_in(result):
+            order_id = int(order.order_id)
+            for states in self._incomplete:
+                state = states.by_id.get(order_id) if order_id in states.incomplete else None
+                if state is not None and not state.first_seq:
+                    text = f"order {order_id} requires the reporting database, which is behind"
+                    raise _IncompleteOrder("UNAVAILABLE", text, retry_after_s=1)
 
     async def before_query(self) -> None:
         """Read whatever is still missing, if the database has it by now."""
@@ -167,6 +197,14 @@ class Recovery:
         ]
         read = partial(stored_orders.former_ids, fills=fills)
         return await self._database.try_to_read(read) if fills else {}
+
+
+def _orders_in(result: object) -> list[c.Order]:
+    if isinstance(result, c.Link):
+        return [result.entry, *result.legs] if result.entry else result.legs
+    if isinstance(result, c.Orders):
+        return result.orders
+    return [result] if isinstance(result, c.Order) else []
 
 
 def _has_had_actions(view: InstrumentView) -> bool:

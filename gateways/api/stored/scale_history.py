@@ -1,7 +1,7 @@
 """Finds the decimal places that an instrument had at an earlier time.
 
-Events contain integers in the scales of their time, but the directory has only the present scales.
-A running gateway observes each change, and `recovery.py` supplies those from before its start.
+Events contain integers in the scales of their time, and the directory has only the latest changes.
+A running gateway observes each change, and `recovery.py` supplies the older ones.
 As in the reporting database, a change takes effect at the start of its log entry.
 """
 
@@ -34,7 +34,11 @@ class ScaleHistory:
         """Take the changed rows of a directory that has arrived after this event."""
         for one in directory.instruments:
             self._in_directory[one.instrument_id] = one
-            self._in_events.setdefault(one.instrument_id, one.quantity_scale)
+            if one.instrument_id not in self._in_events:
+                self._in_events[one.instrument_id] = one.quantity_scale
+                if one.earlier_scales:
+                    self._observed[one.instrument_id] = [Period(*at) for at in one.earlier_scales]
+                    self._merge(one.instrument_id)
         if self._last_change is not None and self._last_change.event_seq == event_seq:
             self._use_scale_after(self._last_change)
 

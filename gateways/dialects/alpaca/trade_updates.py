@@ -63,10 +63,10 @@ class TradeUpdates:
             "execution_id": uuid_of(IdKind.EXECUTION, execution_number(event.exec_id)),
             "price": event.last_price,
             "qty": event.last_qty,
-            "position_qty": queries.plain(position),
+            "position_qty": None if position is None else queries.plain(position),
         }
 
-    async def _position_after(self, request: DialectRequest, event: c.OrderEvent) -> Decimal:
+    async def _position_after(self, request: DialectRequest, event: c.OrderEvent) -> Decimal | None:
         try:
             return await self._positions.after(request, event)
         except Refusal as refusal:

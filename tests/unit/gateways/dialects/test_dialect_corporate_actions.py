@@ -166,6 +166,7 @@ def test_alpaca_follows_an_account_through_a_dividend_and_a_delisting(tmp_path):
         async with bot.events() as events:
             await bot.other_enters("SELL", 4, "98.51")
             bot.market.delist("OAK", "110", key=3)
+            bot.market.write_database()
             updates = await events.take(3)
         assert {
             (one["event"], *values(one["order"], "id limit_price stop_price")) for one in updates

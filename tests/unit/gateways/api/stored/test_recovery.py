@@ -49,11 +49,15 @@ async def amounts(served):
     }
 
 
-def test_a_trade_keeps_its_amounts_although_the_database_lacks_the_new_scales(tmp_path):
+@pytest.mark.parametrize("has_database", [True, False])
+def test_a_trade_keeps_its_amounts_although_the_database_lacks_the_new_scales(
+    tmp_path, has_database
+):
     async def scenario(served):
         market = TradedMarket(served)
         market.trade("OAK", "99.99", 3)
-        await market.use_database(tmp_path)
+        if has_database:
+            await market.use_database(tmp_path)
         set_decimals(market, 2)
         assert await amounts(served) == {("3", "99.99")}
         await served.restart()
@@ -153,5 +157,54 @@ def test_the_events_of_an_old_order_are_not_those_of_another_order(tmp_path):
         market.enter("OAK", (Side.SELL, 1, "99"))
         response = await served.call("GET", f"/v1/orders/{entered['order_id']}/events")
         assert response.body.get("code") == "NOT_OFFERED", response.body
+
+    play(scenario)
+
+
+def test_a_bot_can_cancel_an_old_order_that_it_cannot_list_yet(tmp_path):
+    async def scenario(served):
+        bot = await without_shares(served)
+        await bot.market.use_database(tmp_path)
+        entered = await bot.enter(limit_price=99, time_in_force="gtc")
+        for _ in range(3):
+            bot.market.new_day()
+        await served.restart(is_past_kept=False)
+        for path in ("/orders", f"/orders/{entered['id']}"):
+            assert "reporting database" in await bot.error("GET", path, 503)
+        await served.log_in("U2", "P2")
+        assert (await served.call("GET", "/v1/orders?account=A2")).status == 503
+        bracket = await bot.enter(
+            limit_price=98, order_class="oto", take_profit={"limit_price": 105}
+        )
+        assert (await bot.get(f"/orders/{bracket['id']}", nested="true"))["legs"]
+        await bot.call("DELETE", f"/orders/{entered['id']}", 204)
+        bot.market.write_database()
+        assert (await bot.get(f"/orders/{entered['id']}"))["created_at"] == entered["created_at"]
+
+    play(scenario)
+
+
+@pytest.mark.parametrize("change", ["deposit", "bust", "deposit and restart"])
+def test_a_resumed_stream_has_the_position_of_its_time(tmp_path, change):
+    async def positions(bot, *, is_known=True):
+        async with bot.events(since="2020-01-01") as events:
+            taken = await events.take(4, is_checked=is_known)
+        return [one["position_qty"] for one in taken if one["event"] == "fill"]
+
+    async def scenario(served):
+        bot = await without_shares(served)
+        await bot.market.use_database(tmp_path)
+        await fill(bot, "buy", 11, 100)
+        await fill(bot, "buy", 7, 100)
+        assert await positions(bot) == ["11", "18"]
+        if change == "bust":
+            bot.market.administer(ac.BustTrade, bot.market.last_match_id())
+        else:
+            bot.market.administer(ac.DepositShares, ACCOUNT_ID, OAK, 50)
+        if "restart" in change:
+            await served.restart()
+        assert await positions(bot, is_known=False) == [None, None]
+        bot.market.write_database()
+        assert await positions(bot) == ["11", "18"]
 
     play(scenario)

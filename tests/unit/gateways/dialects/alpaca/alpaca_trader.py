@@ -94,7 +94,7 @@ class TradeEvents:
     def __init__(self, reader):
         self._reader = reader
 
-    async def take(self, count=None):
+    async def take(self, count=None, *, is_checked=True):
         """The next events, or without a count all until the body ends."""
         events = []
         async with asyncio.timeout(WAIT_S):
@@ -102,7 +102,8 @@ class TradeEvents:
                 piece = await self._reader.readexactly(size + 2)
                 if piece.startswith(b"data: "):
                     events.append(json.loads(piece.removeprefix(b"data: ")))
-                    check(events[-1], table.TRADE_EVENT)
+                    if is_checked:
+                        check(events[-1], table.TRADE_EVENT)
         return events
 
 
