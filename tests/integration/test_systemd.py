@@ -147,7 +147,7 @@ def follow_the_first_schedule(machine):
     all_halted = re.compile(r"instruments: \d+ HALTED;")
     machine.until(lambda: all_halted.search(machine.call(status)), "the end of trading")
     health = f"oms cluster health --data '{DATA}'"
-    halted = re.compile(r"healthy\ntrading is still halted in [^\n]+\n")
+    halted = re.compile(r"healthy\n +trading is still halted in [^\n]+\n")
     machine.until(lambda: halted.fullmatch(machine.call(health)), "a venue that is healthy")
 
 

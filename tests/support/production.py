@@ -20,7 +20,7 @@ def on_template(config, *, order_rate):
             firm=one.firm,
             participant=one.participant,
             cash=one.cash,
-            all_shares=min(one.all_shares, house.long_limit // 2),
+            all_shares=min(one.all_shares, template.risk.accounts.long_limit // 2),
             fee_schedule=1,
         )
         for one in config.accounts
