@@ -14,6 +14,7 @@ import pytest
 
 from oms.gateways.api.streams import outbox
 from oms.gateways.grpc import previous_day
+from oms.gateways.grpc.trade import Trade
 from oms.messages import admin_commands as ac
 from oms.messages.commands import OrderStatusQuery
 from oms.messages.enums import CredentialKind, Entitlement, Policy, Side
@@ -205,6 +206,26 @@ async def withdrawal_during_a_replay(stage):
     assert not stage.kind.number or stage.received_count() < BACKLOG
 
 
+async def new_events_before_the_replay_arrives(stage):
+    """The node's response then continues beyond the events that the gateway has held."""
+    may_fetch, fetch = asyncio.Event(), Trade._fetch_piece
+
+    async def fetch_late(*arguments):
+        await may_fetch.wait()
+        return await fetch(*arguments)
+
+    stage.grant(A1, READ)
+    await stage.produce(10)
+    with mock.patch.object(Trade, "_fetch_piece", fetch_late):
+        await stage.connect(replays=True)
+        await stage.produce(40)
+        may_fetch.set()
+        await stage.read_all()
+    assert stage.client.ending is None
+    numbers = [number for text in stage.client.texts for number in stage.kind.numbers(text)]
+    assert numbers == [*range(1, 11), *range(1, 51)]
+
+
 async def change_of_day(stage):
     await start_with_a_backlog(stage)
     for topic in stage.served.server._service.venue.reader.accounts.values():
@@ -261,6 +282,7 @@ SCENARIOS = {
     slow_reader: lambda _: True,
     reader_beyond_the_limit: lambda kind: kind.number or kind.is_private,
     withdrawal_during_a_replay: lambda kind: kind.is_private,
+    new_events_before_the_replay_arrives: lambda kind: kind.carrier == "gRPC Trade",
     change_of_day: lambda _: True,
     change_of_day_while_nothing_is_read: lambda kind: kind.carrier == "gRPC Trade",
     withdrawal_during_the_previous_day: lambda kind: kind.carrier == "gRPC Trade",
