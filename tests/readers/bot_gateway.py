@@ -18,7 +18,7 @@ from oms.gateways.api.auth.limits import Limits
 from oms.gateways.api.calls import HttpRequest, Shared
 from oms.gateways.api.handlers.routes import ROUTES
 from oms.gateways.api.schema.problems import Refusal
-from oms.gateways.api.stored import balance_changes, past_days
+from oms.gateways.api.stored import past_days
 from oms.gateways.api.streams.stream import Streams
 from oms.gateways.dialects import connection
 from oms.gateways.dialects.endpoint import ANYBODY, DialectEndpoint
@@ -94,7 +94,6 @@ def without_delays():
 
     with (
         mock.patch.object(asyncio, "to_thread", call),
-        mock.patch.object(balance_changes, "_RETRY_NS", 0),
         mock.patch.object(connection, "BEHIND_MS", 0),
         mock.patch.object(past_days, "FRESH_WITHIN_S", 0),
     ):

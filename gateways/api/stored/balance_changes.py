@@ -1,10 +1,9 @@
 """Finds the time at which an account's balances last changed, for Binance's dialect.
 
 An order's event has the exact time. A deposit, a withdrawal, a transfer or a corporate action has
-no event on the account's topic, so its time comes from the reporting database. If the database does
-not have it yet, it gets the time of the first administrative command that can have caused it. That
-is never later than the true time, so the database can correct it without making the result
-decrease.
+no event on the account's topic, so its time comes from the reporting database. While that database
+is missing or stays behind, the result is the latest time at which such a change can have happened.
+It must never be earlier than the true time, because a bot would then discard the newer balances.
 """
 
 import sqlite3
@@ -22,16 +21,17 @@ from oms.venue.history.queries.progress import position
 
 _EVENTS_MAX: Final = 1_024  # A node's answer is rarely older than so many events of the account.
 _DROPPED_AT_ONCE: Final = 64
-_RETRY_NS: Final = 200_000_000  # A database that is behind is read at most this often.
 _WITHOUT_EFFECT: Final = frozenset((EventKind.ORDER_REJECTED, EventKind.CANCEL_REJECTED))
 
 Commands = Sequence[tuple[int, int]]  # See `RecentDirectory.commands`.
 
 
-class _Reading(NamedTuple):
-    seq: int
-    balances: object
-    changed_ns: int
+class Reading(NamedTuple):
+    """When a gateway has read an account's balances."""
+
+    seq: int  # The balances include this event, which the gateway must have applied.
+    time_ns: int  # This time must not precede that event.
+    start_seq: int  # The gateway has observed every command after this event.
 
 
 class _Stored(NamedTuple):
@@ -45,10 +45,8 @@ class BalanceChanges:
     def __init__(self) -> None:
         self._seqs = array("Q")  # These two arrays describe the account's latest events.
         self._times_ns = array("q")
-        self._last: _Reading | None = None
-        self._first_seq = 0  # The event of the first reading.
+        self._first_ns = 0  # The time of the first reading, which follows the gateway's start.
         self._stored = _Stored()
-        self._retry_ns = 0
 
     def note(self, event: Event) -> None:
         """Record the account's next event."""
@@ -58,42 +56,32 @@ class BalanceChanges:
             if len(self._seqs) > _EVENTS_MAX + _DROPPED_AT_ONCE:
                 del self._seqs[:_DROPPED_AT_ONCE], self._times_ns[:_DROPPED_AT_ONCE]
 
-    async def read_database(
-        self, database: PastDays, account_id: int, seq: int, commands: Commands, now_ns: int
-    ) -> None:
-        """Look up the last stored change, unless the last result is still complete.
+    async def changed_ns(
+        self, database: PastDays, account_id: int, commands: Commands, reading: Reading
+    ) -> int:
+        """A time after which the balances did not change up to this reading."""
+        seq, read_ns, start_seq = reading
+        self._first_ns = self._first_ns or read_ns
+        # Up to this event, the balances can have changed without an event of the account.
+        command = next((one for one in reversed(commands) if one[0] <= seq), (seq, read_ns))
+        needed_seq, latest_ns = max(start_seq, command[0]), max(self._first_ns, command[1])
+        index = max(bisect_right(self._seqs, seq) - 1, 0)
+        event_ns = self._times_ns[index] if self._seqs else 0
+        if event_ns >= latest_ns:
+            return event_ns
+        if self._stored.seq < needed_seq and database.exists:
+            await self._read_database(database, account_id, needed_seq)
+        known_ns = max(event_ns, self._stored.changed_ns)
+        return known_ns if self._stored.seq >= needed_seq else max(known_ns, latest_ns)
 
-        This never waits for the database's writer, so that it does not delay a bot.
-        """
-        self._first_seq = self._first_seq or seq
-        needed_seq = max(self._first_seq, commands[-1][0])
-        if self._stored.seq >= needed_seq or now_ns < self._retry_ns or not database.exists:
-            return
-        needs_orders = not self._seqs
-        read = partial(_read_stored, account_id, with_orders=needs_orders)
-        self._stored = max(self._stored, await database.try_to_read(read) or _Stored())
-        if self._stored.seq < needed_seq:
-            self._retry_ns = now_ns + _RETRY_NS
-
-    def changed_ns(self, balances: object, seq: int, commands: Commands, now_ns: int) -> int:
-        """The time of the last change in the balances that a node had after the event `seq`."""
-        index = bisect_right(self._seqs, seq) - 1
-        event_seq, event_ns = (self._seqs[index], self._times_ns[index]) if index >= 0 else (0, 0)
-        known_ns, last = max(event_ns, self._stored.changed_ns), self._last
-        if known_ns and self._stored.seq >= max(self._first_seq, commands[-1][0]):
-            changed_ns = known_ns  # Nothing is missing, so every gateway has this result.
-        elif last is None or seq < last.seq:
-            changed_ns = known_ns or now_ns
-        elif event_seq > last.seq or known_ns > last.changed_ns:
-            changed_ns = max(known_ns, last.changed_ns)
-        elif balances == last.balances:
-            changed_ns = last.changed_ns
-        else:
-            later = (time_ns for one, time_ns in commands if one > last.seq)
-            changed_ns = max(next(later, now_ns), last.changed_ns)
-        if last is None or seq >= last.seq:
-            self._last = _Reading(seq, balances, changed_ns)
-        return changed_ns
+    async def _read_database(self, database: PastDays, account_id: int, needed_seq: int) -> None:
+        """Look up the last stored change. A database that stays behind delays a bot only once."""
+        if await database.has_event(database.overdue_seq):
+            await database.wait_briefly(needed_seq)
+        if await database.has_event(needed_seq):
+            read = partial(_read_stored, account_id, with_orders=not self._seqs)
+            found = await database.try_to_read(read) or _Stored()
+            self._stored = max(self._stored, found)
 
 
 def _read_stored(account_id: int, db: sqlite3.Connection, *, with_orders: bool) -> _Stored | None:

@@ -11,6 +11,7 @@ from oms.gateways.api.calls import JsonObject
 from oms.gateways.api.names import Names
 from oms.gateways.api.schema import contract as c
 from oms.gateways.api.steps import in_steps
+from oms.gateways.api.stored.balance_changes import Reading
 from oms.gateways.dialects import fees, incomplete, queries
 from oms.gateways.dialects.binance import paging, reports
 from oms.gateways.dialects.binance.amounts import ZERO, write_amount
@@ -97,14 +98,15 @@ def _listed(names: Names) -> _Listed:
 
 
 async def update_time(request: DialectRequest, account: c.Account) -> int:
-    """The time of the last change in these balances. Raises: Refusal."""
-    venue = request.call.venue
+    """A time after which these balances have not changed. Raises: Refusal."""
+    venue, seq = request.call.venue, int(account.seq)
+    await venue.wait_for_seq(seq)
+    reading = Reading(seq, venue.reader.time_ns or venue.requests.log_ns(), venue.start_seq)
     content = await queries.account_content(request, account.account)
     changes, commands = content.history.balance_changes, venue.recent_directory.commands
-    account_id, seq, now_ns = content.states.account_id, int(account.seq), venue.requests.log_ns()
-    await changes.read_database(venue.past_days, account_id, seq, commands, now_ns)
-    held = _nonzero_balances(venue.names, account)
-    return changes.changed_ns(held, seq, commands, now_ns) // NS_PER_MS
+    account_id = content.states.account_id
+    changed_ns = await changes.changed_ns(venue.past_days, account_id, commands, reading)
+    return changed_ns // NS_PER_MS
 
 
 async def _account(request: DialectRequest) -> object:

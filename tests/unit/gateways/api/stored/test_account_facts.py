@@ -161,10 +161,10 @@ def test_binances_update_time_moves_only_when_the_account_changes():
             assert (await stream.next("outboundAccountPosition"))["u"] == entered_ms
         await binance.other_enters(served, "BUY", 90, 1)
         assert await update_time() == await update_time() == entered_ms
-        await served.restart()
-        assert await update_time() == entered_ms
         deposited_ms = administer_at(market, ac.DepositCash, ACCOUNT_ID, 10_000)
         assert await update_time() == await update_time() == deposited_ms
+        await served.restart()  # No database has the deposit.
+        assert await update_time() == await update_time() >= deposited_ms
 
     play(scenario)
 
@@ -217,7 +217,7 @@ def test_binances_update_time_is_the_same_at_a_gateway_that_starts_later(tmp_pat
 
 
 @pytest.mark.parametrize("restarts", [False, True])
-def test_binances_update_time_is_corrected_upward_when_the_database_catches_up(tmp_path, restarts):
+def test_binances_update_time_is_never_too_early_while_the_database_is_behind(tmp_path, restarts):
     async def scenario(served):
         async def update_time():
             market.pass_time(1)
@@ -225,7 +225,7 @@ def test_binances_update_time_is_corrected_upward_when_the_database_catches_up(t
 
         market = AlpacaTrader(served).market
         await market.use_database(tmp_path)
-        before_ms = await update_time()
+        await update_time()
         for account_id in (1, ACCOUNT_ID, 1):
             market.pass_time(1)
             time_ms = administer_at(market, ac.DepositCash, account_id, 10_000)
@@ -233,9 +233,36 @@ def test_binances_update_time_is_corrected_upward_when_the_database_catches_up(t
                 deposited_ms = time_ms
         if restarts:
             await served.restart()
-        assert before_ms + (not restarts) <= await update_time() <= deposited_ms
+        assert deposited_ms <= await update_time() <= market.now_ns // 10**6
         market.write_database()
         assert await update_time() == deposited_ms
+
+    play(scenario)
+
+
+def test_binances_update_time_waits_for_the_database_unless_it_is_overdue(tmp_path, monkeypatch):
+    async def scenario(served):
+        async def update_time():
+            market.pass_time(1)
+            return (await binance.call(served, "GET", "account"))["updateTime"]
+
+        async def write_while_waiting(event_seq):
+            waits.append(event_seq)
+            market.write_database()
+
+        market, waits = AlpacaTrader(served).market, []
+        await market.use_database(tmp_path)
+        database = served.server._service.venue.past_days
+        monkeypatch.setattr(database, "wait_briefly", write_while_waiting)
+        deposited_ms = administer_at(market, ac.DepositCash, ACCOUNT_ID, 10_000)
+        market.pass_time(1)
+        market.administer(ac.DepositCash, 1, 10_000)
+        assert await update_time() == deposited_ms
+        deposited_ms = administer_at(market, ac.DepositCash, ACCOUNT_ID, 10_000)
+        waits.clear()
+        database.overdue_seq = served.venue.engine.event_seq
+        assert await update_time() == deposited_ms
+        assert not waits
 
     play(scenario)
 
