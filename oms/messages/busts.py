@@ -11,6 +11,10 @@ from oms.bounds import BUST_REPLAY_MAX
 from oms.messages.enums import CommandKind, EventKind
 from oms.messages.event_records import Event
 
+# ITCH order numbers from this one on belong to no order. Each is this number plus a match number,
+# and only carries the quantity of a busted auction trade. A double represents them exactly.
+STAND_IN_ORDERS: Final = 1 << 52
+
 
 class Uncorrected(IntFlag):
     """Why costs, profits or daily losses after a bust may differ from those without the trade."""

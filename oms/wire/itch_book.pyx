@@ -11,6 +11,10 @@ from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize, PyBytes
 from libc.stdint cimport int64_t, uint8_t, uint64_t
 from libc.string cimport memcpy
 
+from oms.messages.busts import STAND_IN_ORDERS
+
+cdef uint64_t FIRST_STAND_IN = STAND_IN_ORDERS
+
 cdef enum:
     HEAD_BYTES = 11  # of a message: type, locate, tracking number, time
     TRADE_WORDS = 6
@@ -95,7 +99,11 @@ cdef class ItchBook:
         """Apply a message about this instrument."""
         cdef uint64_t first = number_at(body, 8)
         cdef Order order
-        if kind == c"A":
+        if first >= FIRST_STAND_IN and (kind == c"A" or kind == c"C"):
+            if kind == c"C":  # A stand-in never enters the book.
+                qty, match_id = number_at(body + 8, 4), number_at(body + 12, 8)
+                self.in_call[match_id] = number_at(body + 21, 4), qty
+        elif kind == c"A":
             self.add_order(first, body[8] == c"S", number_at(body + 9, 4), number_at(body + 21, 4))
         elif kind == c"E" or kind == c"C":
             order = self.orders[first]

@@ -27,6 +27,7 @@ from oms._core.layout.types cimport (
 
 from operator import attrgetter
 
+from oms.messages.busts import STAND_IN_ORDERS
 from oms.messages.enums import Phase
 
 cdef enum:
@@ -96,12 +97,14 @@ cdef class ItchStream:
     cdef dict orders  # by order_id
     cdef dict names  # the same by name
     cdef list waiting  # enter the book at the end of their entry
+    cdef set crossed  # the match numbers of all `C` messages
 
     def __init__(self, symbol_of, int64_t midnight_ns, bint is_packets=False):
         self.symbol_of = symbol_of
         self.midnight_ns = midnight_ns
         self.is_packets = is_packets
         self.out, self.symbols, self.orders, self.names, self.waiting = bytearray(), {}, {}, {}, []
+        self.crossed = set()
         self.is_opening = True
         self.next_number = 1
 
@@ -173,8 +176,7 @@ cdef class ItchStream:
         if kind == EVENT_AUCTION_STATE or kind == EVENT_AUCTION_TRADE:
             return self.write_call(<const AuctionRecord*>event, event)
         if kind == EVENT_TRADE_BUST:
-            self.symbol(event.instrument_id)  # it may be the day's first message of it
-            return self.write(c"B", event.instrument_id, event.cl_ord_id[0], 8)
+            return self.busted(event)
         if kind == EVENT_DIRECTORY_CHANGED and event.qty == COMMAND_ADD_INSTRUMENT:
             if event.order_id <= LOCATE_MAX:
                 self.symbol(<uint32_t>event.order_id)
@@ -240,6 +242,7 @@ cdef class ItchStream:
                 c"C", order.instrument_id, order.book_id, 8, event.qty, 4, match_id, 8, c"N", 1,
                 event.price, 4,
             )
+            self.crossed.add(match_id)
         self.last_match_id = match_id
         order.leaves = event.leaves_qty
         order.shown -= event.qty
@@ -252,6 +255,21 @@ cdef class ItchStream:
             c"P", event.instrument_id, 0, 8, c"S" if event.side == SIDE_BUY else c"B", 1, event.qty,
             4, symbol, 8, event.price, 4, event.cl_ord_id[0], 8,
         )
+
+    cdef int busted(self, const EventRecord* event) except -1:
+        """`B` has no quantity, so an auction trade without a `C` first gets one, for a stand-in.
+
+        Breaking the `Q` and repeating it would make the auction the last trade again.
+        """
+        cdef uint64_t symbol = self.symbol(event.instrument_id), match_id = event.cl_ord_id[0]
+        cdef uint64_t number = STAND_IN_ORDERS + match_id
+        if event.cross_type and match_id not in self.crossed:
+            self.write(c"A", event.instrument_id, number, 8, c"B", 1, event.qty, 4, symbol, 8, 0, 4)
+            self.write(
+                c"C", event.instrument_id, number, 8, event.qty, 4, match_id, 8, c"N", 1,
+                event.price, 4,
+            )
+        return self.write(c"B", event.instrument_id, match_id, 8)
 
     cdef int write_call(self, const AuctionRecord* call, const EventRecord* event) except -1:
         cdef uint64_t symbol = self.symbol(event.instrument_id), price = call.price

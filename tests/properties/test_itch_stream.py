@@ -21,11 +21,15 @@ from oms.messages.enums import EventKind, OrdType, Phase
 from oms.messages.event_dtype import EVENT_DTYPE
 from oms.messages.event_records import unpack_auction, unpack_event
 from oms.messages.records import BATCH_HEADER, BATCH_MARKER, BATCH_VERSION
+from oms.messages.rule_versions import RULES_EXACT_BUSTS
 from oms.reference.engine import Engine
 from oms.reference.order import CALL_TIMES
+from oms.replay.formats.itch_orders import Orders
+from oms.replay.lobster import Kind
 from oms.venue.history.log_files import LogFile
+from oms.wire.itch_book import ItchBooks
 from oms.wire.itch_stream import ItchStream
-from oms.wire.soupbin import FrameSplitter
+from oms.wire.soupbin import FrameSplitter, sequenced
 from tests.properties.generator import Generator
 from tests.properties.steps import pack
 from tests.scenarios.play import Player
@@ -297,6 +301,53 @@ admin pays AAPL 0.50 key=1
     assert EventKind.ORDER_RESTATED in days.entries[-1][::EVENT_BYTES]
     assert days.book.orders() == {}
     assert not set(days.kinds) & set("AUD")
+
+
+UNDISPLAYED_AUCTION = """
+venue trades_max=8 rule_version={rules}
+admin phase AAPL OPENING_AUCTION
+alice sell 10 AAPL @ 10.00 #1
+alice sell 20 AAPL @ 10.00 #2 at_the_open
+alice sell 30 AAPL @ 10.00 #3 at_the_open
+bob buy 60 AAPL @ 10.00 #1 at_the_open
+admin phase AAPL CONTINUOUS
+tick 3
+alice sell 5 AAPL @ 10.01 #4
+bob buy 5 AAPL @ 10.01 #2
+"""
+
+
+def stream_after_busts(rules: int, match_ids: tuple[int, ...]) -> bytes:
+    busts = "".join(f"admin busts {one}\n" for one in match_ids)
+    return bytes(play_scenario(UNDISPLAYED_AUCTION.format(rules=rules) + busts).days[0].said)
+
+
+@pytest.mark.parametrize(
+    ("match_ids", "volume", "prices", "kinds"),
+    [
+        ((1,), 55, (100_100, 100_000, 100_100), "EB"),
+        ((2,), 45, (100_100, 100_000, 100_100), "EACB"),
+        ((3, 5), 30, (100_000, 100_000, 100_000), "EACBB"),
+        ((3, 1, 2), 5, (100_100, 100_100, 100_100), "EACBBACB"),
+    ],
+)
+def test_a_busted_auction_trade_leaves_the_volume(match_ids, volume, prices, kinds):
+    said = stream_after_busts(RULES_EXACT_BUSTS, match_ids)
+    assert "".join(kind for kind, *_ in messages(said)).endswith(kinds)
+    books, replay = ItchBooks(), Orders("SYM1", b"Q")
+    for message in FrameSplitter().feed(said):
+        books.take(sequenced(message))
+        assert all(book.levels_since(False, 1) == b"" for book in books.books.values())
+        if message[1:3] == b"\0\1":
+            replay.take(bytes(message), 0)
+    assert (books.books["SYM1"].volume, books.books["SYM1"].prices) == (volume, prices)
+    assert not replay.skipped
+    assert {row[-1] for row in replay.rows if row[1] == Kind.NEW} == {100_000, 100_100}
+
+
+def test_a_bust_has_only_one_message_under_older_rules():
+    said = stream_after_busts(RULES_EXACT_BUSTS - 1, (2, 3))
+    assert "".join(kind for kind, *_ in messages(said)).endswith("EBB")
 
 
 def test_every_kind_of_message_and_the_same_bytes_wherever_events_are_cut(monkeypatch):

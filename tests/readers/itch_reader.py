@@ -37,18 +37,9 @@ class ItchReader:
             book = self._market[symbol]
             views = [view for view in truth.live.values() if view.instrument_id == of]
             self._check_orders(book, [view for view in views if _is_displayed(view)])
-            if book.prices[0] and truth.is_priced_by_trade(of) and self._knows_every_bust(of):
+            if book.prices[0] and truth.is_priced_by_trade(of):
                 last_price = truth.instruments[of].last_price
                 agree(NAME, "the last price", book.prices[0], last_price, symbol)
-
-    def _knows_every_bust(self, of):
-        """ITCH has no quantity for an auction trade between two orders that are not displayed."""
-        truth = self._truth
-        shown = self._market[world.SYMBOLS[of - 1]].trades
-        known = set(shown["match_id"][shown["qty"] < 0].tolist())
-        return all(
-            one in known or one not in truth.auction_matches for one in truth.busts_today[of]
-        )
 
     def _check_orders(self, book, views):
         shown = {number: (side, price, qty) for number, price, qty, side in book.orders.tolist()}

@@ -5,7 +5,7 @@ the prices of each order's fills, which bound its average price, and the quantit
 busted or subtracted by self-trade prevention.
 """
 
-from collections import Counter, defaultdict
+from collections import Counter
 from dataclasses import dataclass, field
 from fractions import Fraction
 
@@ -95,8 +95,6 @@ class Truth:
         self.lives = {}  # by every order ID that the order has had
         self.events = []
         self.steps_changed_seq = 0  # the last event that changed a tick size or a lot size
-        self.auction_matches = set()
-        self.busts_today = defaultdict(list)  # match IDs by instrument ID
         self.volumes = [Counter()]  # for each day, by instrument ID, without busted trades
         self._repriced = set()  # instruments whose last price the operator has ever changed
         self._traded_since = set()  # those of them whose last price is that of a later trade
@@ -172,17 +170,13 @@ class Truth:
         if event.kind == EventKind.ORDER_EXECUTED and event.side == Side.BUY:
             self.volumes[-1][of] += self.shares(event.qty, of)
             self._traded_since.add(of)
-            if event.reason in IN_AUCTION:
-                self.auction_matches.add(event.match_id)
         elif event.kind == EventKind.TRADE_BUST:
             self.volumes[-1][of] -= self.shares(event.qty, of)
-            self.busts_today[of].append(event.match_id)
             self._traded_since.discard(of)  # It may have restored the operator's price.
         elif event.kind == EventKind.ADMIN_APPLIED and event.qty in SETS_LAST_PRICE:
             self._repriced.add(event.order_id)
             self._traded_since.discard(event.order_id)
         elif event.kind == EventKind.DAY_STARTED:
-            self.busts_today.clear()
             self.volumes.append(Counter())
             self.unpublished = {of for of, one in self.instruments.items() if one.is_delisted}
         elif event.kind == EventKind.PHASE_CHANGED:

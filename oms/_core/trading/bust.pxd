@@ -174,6 +174,8 @@ cdef inline uint8_t apply_bust_trade(State* state, const CommandRecord* command)
     event.price = trade.price
     event.qty = trade.qty
     event.cl_ord_id[0] = trade.match_id
+    if is_exact:
+        event.cross_type = trade.is_from_call
     if take_price_back(state, trade):
         event.reason = LAST_PRICE_RESTORED
         event.cl_ord_id[1] = trade.price_before

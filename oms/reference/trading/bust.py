@@ -122,6 +122,8 @@ def bust_trade(venue: Venue, events: Events, record: bytes) -> Answer:
         qty=trade.qty,
         cl_ord_id=executed_field(match_id, 0),
     )
+    if is_exact:
+        event.cross_type = int(trade.is_from_call)
     if last_price.take_back(venue, events, trade):
         restored = venue.instruments[trade.instrument_id - 1].last_price
         event.reason, event.cl_ord_id = LAST_PRICE_RESTORED, executed_field(match_id, restored)

@@ -9,6 +9,7 @@ import struct
 from collections import Counter
 from typing import Final
 
+from oms.messages.busts import STAND_IN_ORDERS
 from oms.replay.lobster import HALTED, RESUMED, Kind, Row
 from oms.replay.refusal import printed
 
@@ -43,6 +44,7 @@ class Orders:
         self._stock = symbol.ljust(8).encode("ascii", "replace")
         self._market = market
         self._entered: dict[int, tuple[int, int]] = {}  # direction and price by reference
+        self._stand_in: int | None = None  # Quorate adds this order only to describe a bust.
         self._halts: set[str] = set()  # Trading resumes when none of these causes is left.
         self._counted = Counter[str]()
         self._terms: dict[str, str] = {}  # remarks by subject
@@ -57,7 +59,11 @@ class Orders:
         match message[:1]:
             case b"A" | b"F":
                 reference, side, shares, stock, price = _ADDED.unpack_from(message, BODY_AT)
-                self._enter(time_ns, reference, self._direction(side, stock), shares, price)
+                direction = self._direction(side, stock)
+                if reference >= STAND_IN_ORDERS and not price:
+                    self._stand_in = reference
+                else:
+                    self._enter(time_ns, reference, direction, shares, price)
             case b"D":
                 self._change(time_ns, Kind.DELETE, _DELETED.unpack_from(message, BODY_AT)[0], 0)
             case b"X":
@@ -135,7 +141,8 @@ class Orders:
         is_printed = _one_of(b"NY", printable, "printable flag") == b"Y"
         if is_printed and reference in self._entered and price != self._entered[reference][1]:
             self._counted["executions that are replayed at the displayed price, not their own"] += 1
-        self._change(time_ns, Kind.EXECUTE if is_printed else Kind.REDUCE, reference, shares)
+        if reference != self._stand_in:
+            self._change(time_ns, Kind.EXECUTE if is_printed else Kind.REDUCE, reference, shares)
 
     def _system_event(self, time_ns: int, code: bytes) -> None:
         if code == b"O" and self._has_closed:
