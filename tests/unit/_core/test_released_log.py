@@ -63,15 +63,16 @@ def test_its_snapshot_goes_on_like_the_log(released):
 
 
 @pytest.mark.parametrize("start", ["reference", "core", "snapshot"])
-@pytest.mark.parametrize("version", [9, 10, 11, 12, 13, 14])
+@pytest.mark.parametrize("version", [9, 10, 11, 12, 13, 14, 15])
 def test_a_released_rule_version_keeps_its_decisions(version, start):
-    """Releases 0.34.3 to 0.39.0 computed these digests, for random sequences.
+    """Releases 0.34.3 to 0.40.0 computed these digests, for random sequences.
 
     Versions 9 and 10 have the seeds with which version 9 breaks a guarantee. Version 11 has
     sequences with busts, corporate actions, full tables and the upgrade from version 10. Version 12
     has short sales, drop copies, absent clients and the upgrade from version 11. Version 13 has
     FIX resets, kill switches, the values of sales and the upgrade from version 12. Version 14
     has stated resets, rejected Logons and changes, resent cancels and the upgrade from version 13.
+    Version 15 also has scenarios with halts, auction bands, busts, splits, ISINs and reused IDs.
     """
     data = lzma.decompress((GOLDEN / f"released_logs_{version}.bin").read_bytes())
     for log in msgspec.msgpack.decode(data, type=list[Released]):
