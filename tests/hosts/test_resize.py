@@ -35,4 +35,4 @@ def test_every_procedure_works_after_a_resize(tmp_path):
         for step in (life.change_keys, life.end_day, life.back_up, life.restore, life.trade):
             step()
         compare(life)
-        site.operate("report", "check")
+        site.operate("report", "check", "--partial")  # The first day has expired.
