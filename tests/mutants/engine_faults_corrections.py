@@ -8,7 +8,8 @@ from tests.mutants.planting import Change
 CORRECTIONS: Final = [
     Change(
         "bust as a trade", "a bust is booked as an opposite trade", "bust.pxd",
-        "is_replayable(state, trade)", "0", "is_replayed = is_replayable(state, trade)",
+        "is_exact or is_replayable(state, trade)", "0",
+        "is_replayed = is_exact or is_replayable(state, trade)",
     ),
     Change(
         "second bust forgets the first", "later trades keep the positions from before a bust",
