@@ -20,7 +20,14 @@ from oms.messages.enums import CommandKind, Entitlement, EventKind, Phase, Proto
 from oms.messages.event_records import Event, unpack_stream
 from oms.runtime.process_log import Log
 from oms.venue.timetable.kept_phases import KeptPhases, delayed_phases, lasting_phases, own_phase
-from oms.venue.timetable.missing_commands import Given, VenueDay, closing, missing, scheduled
+from oms.venue.timetable.missing_commands import (
+    Given,
+    VenueDay,
+    backdated,
+    closing,
+    missing,
+    scheduled,
+)
 from oms.venue.timetable.timetable import Timetable
 from oms.venue.timetable.timetable_file import change_mark
 
@@ -67,6 +74,7 @@ def keep(
     does not answer.
     """
     kept, mark = KeptPhases(schedule), change_mark(schedule)
+    decided_ns = 0  # The time for which the previous round has chosen its commands.
     while True:
         session = _OneLogin(asks, monotonic_ns=clock.monotonic_ns, sleep=clock.sleep)
         session.login()
@@ -79,6 +87,8 @@ def keep(
         if here.conn_epoch != session.epoch:
             raise LookAgain("another administrator logged in, or the responding node is behind")
         day, phases = read_venue_day(session, directory), kept.load(wanted.trading_date)
+        if decided_ns:
+            day = backdated(day, decided_ns)
         if is_new := is_changed and not timetable.keeps_phases:
             # A new schedule overrides the phases that were set, other than halts.
             day = day._replace(given=_repeat_halts(session, directory))
@@ -99,6 +109,7 @@ def keep(
             mark.unlink()
         if not commands:
             return wanted.at_ns
+        decided_ns = session.login_ns
 
 
 def _repeat_halts(session: _OneLogin, directory: views.Directory) -> list[Given]:

@@ -76,6 +76,17 @@ def missing(
     return list(_missing_phases(due, venue_day))
 
 
+def backdated(venue_day: VenueDay, decided_ns: int) -> VenueDay:
+    """Date the latest commands at the time of their choice.
+
+    A phase that is logged after the next change has become due would else pass for that change.
+    """
+    given = [
+        one._replace(timestamp_ns=min(one.timestamp_ns, decided_ns)) for one in venue_day.given
+    ]
+    return venue_day._replace(given=given)
+
+
 def closing(timetable: Timetable, now_ns: int, venue_day: VenueDay) -> list[ac.AdminCommand]:
     """Close a market whose open day a new timetable neither ends nor has phases for at present."""
     if not venue_day.is_day_open or timetable.due(now_ns, venue_day.symbols):

@@ -390,6 +390,13 @@ def test_a_change_that_comes_late_spares_what_an_operator_did_since(venue: Venue
     assert venue.go(*MONDAY, 17, 37) == []
 
 
+def test_a_phase_that_is_logged_after_the_next_change_does_not_hide_it(venue: Venue) -> None:
+    venue.now_ns = at(*MONDAY, 17, 29, 59)
+    venue.before = [lambda: None, lambda: venue.sleep(2)]  # The login, and then the command.
+    assert venue.settle() == ["CONTINUOUS", "CLOSING_AUCTION"]
+    assert venue.phase(ONE) == "CLOSING_AUCTION"
+
+
 def test_a_day_that_an_operator_ended_stays_so(venue: Venue) -> None:
     venue.go(*MONDAY, 16, 30)
     venue.by_hand(EndDay(0, 0, 0, 0))
