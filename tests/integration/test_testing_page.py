@@ -21,6 +21,7 @@ def test_the_command(venue):
     words = [str(venue.folder.path) if word == "DIR" else word for word in {words!r}]
     command = [sys.executable, "-m", "oms.cli.main", *words]
     assert subprocess.check_output(command, text=True) == {output!r}
+    venue.provoke("BOT", "none")
 """
 
 
