@@ -133,6 +133,8 @@ class AtTheDoor(Player):
         try:
             replacement = client.replace(original, qty, price, terms=terms)
         except ValueError as error:
+            if "name both price and stop_price" in str(error):
+                raise CannotSayError("a trailing limit without its stop price") from error
             if not re.search("to change its type|the terms lack|cannot set min_qty", str(error)):
                 raise
             raise CannotSayError("a replace with another type or fewer attributes") from error

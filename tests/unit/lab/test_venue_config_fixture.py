@@ -33,6 +33,7 @@ def defined(name):
 @contextlib.contextmanager
 def temporary(config, **options):
     venue = types.SimpleNamespace(name=config.users[0].name, is_running=True)
+    venue.take_missed_kills = venue.waiting_faults = list
     note("start", venue.name)
     yield venue
     venue.is_running = False
