@@ -19,6 +19,7 @@ from oms.venue.replication.segment_maker import segment_path
 from tests.support.node_on_disk import flip
 from tests.support.oms_command import oms_here
 from tests.support.process_logs import logged
+from tests.unit.lab import saved_days
 
 pytestmark = [
     pytest.mark.integration,
@@ -112,6 +113,16 @@ def test_log_and_snapshots_are_read_while_the_venue_runs(venue, tmp_path):
     text = oms("log", "export", "--from", "3", "--to", "4", "--out", "-").stdout
     assert [json.loads(line)["log_index"] for line in text.splitlines()] == [3, 4]
     assert "key_hash=(hidden)" in oms("log", "inspect", "--index", "3").stdout
+
+
+def test_a_backtests_database_is_unchanged_by_a_report_for_a_venue(venue, tmp_path):
+    _, log = saved_days.saved_backtest(tmp_path, "99.99", "100.01", "100", time_zone="Asia/Tokyo")
+    saved_days.oms("report fills --file", log, "--store", tmp_path)
+    report = "report", "fills", "--format", "table", "--store", str(tmp_path)
+    before = saved_days.oms(*report).stdout
+    assert "19:00:01" in before
+    Operator(venue.folder.path)(*report, expect=1)
+    assert saved_days.oms(*report).stdout == before
 
 
 def wait_for(condition, timeout_s=30.0):
