@@ -17,6 +17,7 @@ from oms.venue.node.clocks.clock import Clock
 
 FILE_NAME: Final = "kept_time.json"
 _PRECISION_NS: Final = 1_000_000_000  # A smaller change of the step is not written.
+_RENEW_NS: Final = 10_000_000_000  # A start compares the host's clock with its last stored time.
 
 
 class _KeptTime(msgspec.Struct, frozen=True):
@@ -39,6 +40,7 @@ class TimeKeeper:
         self._host = host
         self._say = say
         self._stored_step_ns: int | None = None  # None means that there is no file.
+        self._stored_at_ns = 0  # The host's time in the file.
         self._has_failed = False
 
     def read(self) -> int | None:
@@ -62,16 +64,20 @@ class TimeKeeper:
 
     def keep(self, *, offset_ns: int, step_ns: int) -> None:
         """Store the node's confirmed time while `step_ns` is refused, and remove it afterwards."""
-        stored_ns = self._stored_step_ns
         try:
-            if not step_ns and stored_ns is not None:
+            if not step_ns and self._stored_step_ns is not None:
                 self._path.unlink(missing_ok=True)
                 self._stored_step_ns = None
-            elif step_ns and (not stored_ns or abs(step_ns - stored_ns) > _PRECISION_NS):
+            elif step_ns and self._is_outdated(step_ns):
                 kept = _KeptTime(system.boot_id(), offset_ns, step_ns, self._host.now_ns())
                 write_whole(self._path, msgspec.json.encode(kept))
-                self._stored_step_ns = step_ns
+                self._stored_step_ns, self._stored_at_ns = step_ns, kept.host_ns
         except OSError as error:  # The next call tries again, for example after a full disk.
             if not self._has_failed:
                 self._say.warning("time_not_kept", reason=str(error))
             self._has_failed = True
+
+    def _is_outdated(self, step_ns: int) -> bool:
+        if not self._stored_step_ns or abs(step_ns - self._stored_step_ns) > _PRECISION_NS:
+            return True
+        return self._host.now_ns() - self._stored_at_ns > _RENEW_NS

@@ -121,6 +121,23 @@ def test_a_refusal_outlives_the_node(
     assert any(tmp_path.iterdir()) == (remedy == "none")
 
 
+def test_a_reboot_recognizes_a_clock_that_was_corrected_long_after_its_step(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The clock jumps ten minutes. An hour later, the host is down for two minutes."""
+    host = FakeClock()
+    clock = VenueClock(host, 60 * SECOND_NS, silent_log())
+    clock.keep_with(TimeKeeper(tmp_path, host, silent_log()))
+    clock.tick(NOW_NS, is_leading=True)
+    host.wrong_ns = 600 * SECOND_NS
+    clock.tick(NOW_NS, is_leading=True)
+    host.elapsed_ns += 3_600 * SECOND_NS
+    clock.tick(NOW_NS, is_leading=True)
+    monkeypatch.setattr(system, "boot_id", lambda: "another boot")
+    host.wrong_ns, host.elapsed_ns = 3_720 * SECOND_NS, 0
+    assert TimeKeeper(tmp_path, host, silent_log()).read() is None
+
+
 def test_only_an_administrator_accepts_a_step(leading: Bench) -> None:
     leading.clock.wrong_ns = DAY_NS
     leading.one.router.incoming.append([b"who", b"12345678", encode(link.AcceptClock())])
