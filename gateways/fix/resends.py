@@ -35,14 +35,17 @@ def is_of_either_day(message: Mapping[bytes, bytes], day_began_ns: int) -> bool:
     return first_ns is not None and 0 <= first_ns - day_began_ns < CLOCKS_APART_NS + 10**9
 
 
-def may_be_todays(message: Mapping[bytes, bytes], day_began_ns: int) -> bool:
+def may_be_todays(message: Mapping[bytes, bytes], *, day_began_ns: int, now_ns: int) -> bool:
     """Return whether TransactTime (60) leaves open that a request was created on this trading day.
 
     A client may reuse yesterday's ClOrdID for an equal request, but it may also give a resend a new
-    TransactTime. The two cases look the same.
+    TransactTime. The two cases look the same. SendingTime (52) shows how far the client's clock is
+    behind the log's time `now_ns`.
     """
-    created_ns = read_time(message.get(b"60", b""))
-    return created_ns is None or created_ns >= day_began_ns
+    created_ns, sent_ns = (read_time(message.get(tag, b"")) for tag in (b"60", b"52"))
+    if created_ns is None or sent_ns is None:
+        return True
+    return created_ns + max(0, now_ns - sent_ns) >= day_began_ns
 
 
 def _first_sent_ns(message: Mapping[bytes, bytes]) -> int | None:

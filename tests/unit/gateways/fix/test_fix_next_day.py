@@ -81,7 +81,7 @@ def test_a_resend_that_may_be_todays_is_not_confirmed_by_yesterdays_order(after_
         end_day(served)
         await me.expect(*["151=0"] * 4)
         me = await next_day(served, me, LAST_DATE)
-        created_s = (NOW_NS + served.venue.clock.now_ns) // 10**9 + after_s
+        created_s = NOW_NS // 10**9 + after_s  # The client's clock is five seconds behind.
         created = time.strftime("60=%Y%m%d-%H:%M:%S", time.gmtime(created_s))
         me.send(new_order("X", 100, header="97=Y|").replace(TIME, created))
         await me.expect(f"{expected} 37=1 39=C")
