@@ -102,6 +102,7 @@ BENCHMARKS: Final = {
         Command("worst_entry.py --fill 1000 --instruments 100000 --rounds 3", has_target=True),
         Command("worst_entry.py --positions 65536", has_target=True),
         Command("worst_entry.py --holders 5000", has_target=True),
+        Command("worst_entry.py --bust 65535", has_target=True),
         Command("worst_entry.py --call 200000 --depth 100000 --rounds 3", has_target=True),
         Command("worst_day.py --instruments 100000 --rounds 2", has_target=True),
     ],

@@ -5,6 +5,7 @@
     python perf/worst_entry.py --fill 1000000 [--instruments 5000] [--depth 20] [--rounds 9]
     python perf/worst_entry.py --call 200000 [--depth 50000] [--rounds 9]
     python perf/worst_entry.py --positions 65536 [--rounds 9]
+    python perf/worst_entry.py --bust 65536 [--rounds 9]
     python perf/worst_entry.py --holders 5000 [--other-positions 500000] [--rounds 9]
 
 `--links`: one sale fills the entries of so many brackets, which releases their legs. Then one
@@ -23,7 +24,8 @@ up to `--depth` prices on either side of each book. `--call`: so many orders are
 instrument and all overlap, what would trade is sent after each entry; then orders and cancels one
 by one; then the uncross. `--positions` changes the default daily limits of a venue with so many
 positions. `--holders` times a dividend, a split and a delisting of an instrument with so many
-holders and 8,192 open orders, without and with positions in other instruments.
+holders and 8,192 open orders, without and with positions in other instruments. `--bust` times the
+bust of a trade that so many trades of its account have followed, under a daily loss limit.
 The exit code is 1 if an entry takes more than 5 ms on the reference host (yardsticks.py).
 """
 
@@ -41,13 +43,14 @@ from oms import bounds
 from oms._core.engine import Engine
 from oms.admin.genesis import build_genesis
 from oms.admin.samples import demo_config
-from oms.bounds import BATCH_COMMANDS_MAX
+from oms.bounds import BATCH_COMMANDS_MAX, EVENT_BYTES
 from oms.messages import admin_commands as ac
 from oms.messages import commands as c
 from oms.messages.enums import (
     OUCH_POLICY,
     DayLimit,
     DaySetting,
+    EventKind,
     OrdType,
     Phase,
     Restriction,
@@ -292,6 +295,32 @@ def daily_limits(positions: int, rounds: int) -> float:
     return max(map(min, seconds.values()))
 
 
+def bust(later: int, rounds: int) -> float:
+    """Time a bust that books both sides of every later trade again."""
+    times = []
+    for _ in range(rounds):
+        venue = Followers()
+        for command in (
+            ac.SetDayLimits(ADMIN, 1, 1, NEVER, 0, DayLimit.LOSS, max_day_loss=10**12),
+            ac.SetDayLimits(
+                ADMIN, 1, 2, NEVER, 0, DaySetting.LOSS_FROM_CLOSE, day_loss_from_close=1
+            ),
+        ):
+            venue.steps(command)
+        sides = (Side.BUY, Side.SELL)
+        orders = [venue.order(side, number % 7, 3) for number in range(later + 1) for side in sides]
+        for start in range(0, len(orders), BATCH_COMMANDS_MAX):
+            venue.apply(pack_batch(0, orders[start : start + BATCH_COMMANDS_MAX]))
+        times.append(venue.apply(pack_batch(0, [ac.BustTrade(ADMIN, 1, 3, NEVER, 1)])))
+        if (
+            venue.engine.open_orders
+            or EventKind.TRADE_BUST not in venue.engine.events()[::EVENT_BYTES]
+        ):
+            raise SystemExit("the venue refused an order or the bust")
+    print(f"a bust before {later:,} trades: {min(times) * 1e3:.2f} ms")
+    return min(times)
+
+
 def corporate_actions(holders: int, other_positions: int, rounds: int) -> float:
     """Time each command in both venues in turn, so that both meet the same load of the host."""
     seconds: dict[tuple[str, int], list[float]] = {}
@@ -325,6 +354,7 @@ def main() -> None:
     parser.add_argument("--fill", type=int, metavar="ORDERS")
     parser.add_argument("--call", type=int, metavar="ORDERS")
     parser.add_argument("--positions", type=int)
+    parser.add_argument("--bust", type=int, metavar="TRADES")
     parser.add_argument("--holders", type=int)
     parser.add_argument("--other-positions", type=int, default=500_000)
     parser.add_argument("--instruments", type=int, default=5_000)
@@ -335,6 +365,8 @@ def main() -> None:
         longest_s = fill(asked.fill, asked.instruments, asked.depth, asked.rounds)
     elif asked.positions:
         longest_s = daily_limits(asked.positions, asked.rounds)
+    elif asked.bust:
+        longest_s = bust(asked.bust, asked.rounds)
     elif asked.holders:
         longest_s = corporate_actions(asked.holders, asked.other_positions, asked.rounds)
     elif asked.call:
