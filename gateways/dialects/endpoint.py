@@ -195,7 +195,8 @@ class DialectEndpoint:
             if is_public and is_local(http_request):
                 return ANYBODY, b""
             reason = None if key_id.isalnum() else "BAD_KEY_FORMAT"
-            refusal = Refusal("UNKNOWN_CREDENTIALS", f"unknown API key {key_id!r}", reason=reason)
+            text = f"unknown API key {key_id!r}" if key_id else "the request requires an API key"
+            refusal = Refusal("UNKNOWN_CREDENTIALS", text, reason=reason)
             if not key_id:
                 raise refusal
             # The ID is not logged, because a client may have sent the secret in its place.

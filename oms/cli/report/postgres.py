@@ -86,7 +86,7 @@ def export(
     if parse_dsn(to).keys() & SECRETS:
         raise cannot_export(
             "--to contains a password, which other users of this host can see in the process list",
-            "remove the password from --to, and put it in ~/.pgpass or PGPASSWORD",
+            "remove the password from --to, and put it in ~/.pgpass, PGPASSWORD or PGSERVICEFILE",
             InvalidArgument,
         )
     places = ReportPaths(data, store, None, partial)
