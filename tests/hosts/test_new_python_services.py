@@ -107,6 +107,7 @@ def test_the_services_of_one_host_move_and_return(
             run(prefix, f"oms install-systemd {EXPORT} && systemctl daemon-reload")
             output = run(prefix, "oms cluster restart")
             assert output.count(f"release {version}\n") == count - 1, output
+            assert ("the legs of a bracket stay open overnight" in output) == (prefix == NEW)
             run(prefix, "systemctl restart quorate-export.service")
             assert environments(machine) == [prefix] * count
             traders.wait_for_orders()

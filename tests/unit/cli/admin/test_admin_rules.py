@@ -99,6 +99,7 @@ def test_one_command_takes_every_step(venue: Venue, capsys: pytest.CaptureFixtur
     assert "g1: supports versions up to 99" in printed
     assert venue.submitted == []
     check_raised(venue)
+    assert "a halt lasts until you end it" in capsys.readouterr().err
     venue.submitted.clear()
     check_raised(venue)
     assert "already has" in capsys.readouterr().out
