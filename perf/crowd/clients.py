@@ -83,7 +83,7 @@ class WebSocket(asyncio.Protocol):
                 if start + size > len(data):
                     break
                 kind, payload, at = data[at], data[start : start + size], start + size
-                if kind == _TEXT:
+                if kind in {_TEXT, _BINARY}:
                     self._messages.append((arrived_s, payload))
                 elif kind == _PING:
                     self._transport.write(_frame(_PONG, payload))
