@@ -14,7 +14,7 @@ from oms.grpc import quorate_pb2 as pb
 from perf.grpc_stream import Stream
 
 WAIT_S: Final = 60
-_TEXT, _CLOSE, _PING, _PONG = 0x81, 0x88, 0x89, 0x8A
+_TEXT, _BINARY, _CLOSE, _PING, _PONG = 0x81, 0x82, 0x88, 0x89, 0x8A
 _PING_HEADER: Final = bytes([_PING, 4])
 Received = tuple[float, bytes]  # The Unix time of a message's arrival, and the message.
 
