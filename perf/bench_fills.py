@@ -153,7 +153,8 @@ def run_case(
 
 def measure(rounds: int, fills: int) -> dict[str, list[dict[str, float]]]:
     pipe, other_end = multiprocessing.Pipe()
-    multiprocessing.Process(target=subscribe, args=(other_end,), daemon=True).start()
+    subscribers = multiprocessing.Process(target=subscribe, args=(other_end,), daemon=True)
+    subscribers.start()
     other_end.close()
     results: dict[str, list[dict[str, float]]] = {name: [] for name in CASES}
     with LocalVenue.temporary(trader_config(FIRMS)) as venue, tempfile.TemporaryDirectory() as top:
@@ -170,6 +171,7 @@ def measure(rounds: int, fills: int) -> dict[str, list[dict[str, float]]]:
                 pipe.send((case, node, venue.keys if case.kind == "sub" else key, fills))
                 results[name].append(run_case(trader, pipe, case, fills))
             progress(f"round {number + 1} of {rounds} is complete")
+    subscribers.terminate()
     return results
 
 
