@@ -41,6 +41,8 @@ class RootGroup(TyperGroup):
 
     def parse_args(self, ctx: Context, args: list[str]) -> list[str]:
         """Handle the first word that is in the place of a command, but is not one."""
+        if "--halted" in args and (args[:1] == ["up"] or args[:2] == ["cluster", "init"]):
+            ctx.fail("Remove --halted, because every restore halts until `oms admin reopen`.")
         place = self._first_unknown(args)
         if place is None:
             return super().parse_args(ctx, args)

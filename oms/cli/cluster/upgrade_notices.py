@@ -20,6 +20,7 @@ _OF_RELEASE: Final = (
     "deposited shares cost the current price, and `timetable set` sets the due phases at once",
     "other users cannot read the venue's files; grant SQL readers a group",
     "every restore halts the market and replaces the credentials; remove --halted",
+    "a restored venue requires TLS beyond loopback, unless you pass --private-network",
     "a new venue ends its days at midnight, and requires collateral for short sales",
     "a slow stream reader must resume by `seq`, and gRPC's UNAVAILABLE can hide an effect",
     "the Binance and Alpaca APIs page, frame and reject as the originals do; remove bot_safeguards",

@@ -44,6 +44,10 @@ def test_a_group_has_a_help_command_too():
     assert "No such command 'fly'" in oms("help fly", 2)
 
 
+def test_the_former_option_of_a_restore_is_explained():
+    assert "Remove --halted" in oms("up --from backup --data venue --halted", 2)
+
+
 @pytest.mark.parametrize("line", ["drill python bot.py", "run-bot -- python", "up --data"])
 def test_help_never_runs_the_command(line):
     assert oms(f"help {line}") == oms(f"{line.split()[0]} --help")
