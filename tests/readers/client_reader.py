@@ -86,7 +86,11 @@ class ClientReader:
                 self._client.cancel(order, QuantityUnits(command.order_qty))
         elif order := self._orders.get(command.orig_user_ref_num):
             changes = {} if keeps_terms else _changes(order, _terms(command))
-            self._orders[command.user_ref_num] = self._replace(order, command, changes)
+            try:
+                self._orders[command.user_ref_num] = self._replace(order, command, changes)
+            except ValueError as error:  # The client sends no trailing limit without a stop price.
+                if "name both price and stop_price" not in str(error):
+                    raise
 
     def _replace(self, order, command, changes):
         """A line states all attributes, so those that it omits are removed by name."""

@@ -197,10 +197,13 @@ def test_random_shapes_agree_across_directories_settings_and_rule_versions(begin
     settings = [Terms(), KEEPS_USER_TAGS] * 5 + [Terms(options=SessionOption.READS_COPIES)]
     for _ in range(150):
         msg_type, header, parts = random_shape(dice)
-        twins = twins_of(begin_string, dice.choice(directories), dice.choice(settings))
+        names = dice.choice(directories)
+        twins = twins_of(begin_string, names, dice.choice(settings))
         for _ in range(20):
-            if dice.random() < 0.1:
-                twins.use_names(dice.choice(directories))
+            if dice.random() < 0.1:  # A venue's rule version never falls during a login.
+                rules = names.views.rule_version
+                names = dice.choice([one for one in directories if one.views.rule_version >= rules])
+                twins.use_names(names)
             if dice.random() < 0.1:
                 dice.shuffle(parts)
             twins.send(msg_type, with_values("|".join(parts), dice), with_values(header, dice))
