@@ -308,7 +308,9 @@ def bust(later: int, rounds: int) -> float:
         ):
             venue.steps(command)
         sides = (Side.BUY, Side.SELL)
-        orders = [venue.order(side, number % 7, 3) for number in range(later + 1) for side in sides]
+        orders: list[c.Command] = [
+            venue.order(side, number % 7, 3) for number in range(later + 1) for side in sides
+        ]
         for start in range(0, len(orders), BATCH_COMMANDS_MAX):
             venue.apply(pack_batch(0, orders[start : start + BATCH_COMMANDS_MAX]))
         times.append(venue.apply(pack_batch(0, [ac.BustTrade(ADMIN, 1, 3, NEVER, 1)])))
