@@ -219,8 +219,10 @@ class Replicator:
         if log_index > self._journal.last_index:
             return False
         progress = self._progress[peer]
-        if self.lost and log_index >= self._matched[peer]:
-            self.lost.pop(peer, None)
+        if peer in self.lost:
+            if log_index < self._matched[peer]:
+                return True  # The follower still lacks the entries, so the probes continue.
+            del self.lost[peer]
         self._matched[peer] = max(self._matched[peer], log_index)
         if progress.is_probing and progress.probe_entries and log_index < progress.next_index:
             return True  # the one entry was not taken: again with the next heartbeat

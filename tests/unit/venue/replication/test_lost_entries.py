@@ -93,6 +93,18 @@ def test_the_rejection_of_an_outdated_message_is_no_loss(cluster):
     assert leader.status().lost_entries == ()
 
 
+def test_the_acknowledgment_of_an_earlier_entry_does_not_end_the_probes(cluster):
+    """The steady state knows no losses, so it must not begin while one is reported."""
+    name, leader = lose_entries(cluster), cluster.leader()
+    cluster.start(name)
+    run_for(cluster, 1)
+    [lost] = leader.status().lost_entries
+    earlier = AppendReply(lost.log_term, True, lost.log_index - 3, lost.log_index - 3)
+    leader._core._on_message(leader._transport.peer(name), earlier)
+    assert leader.status().lost_entries == (lost,)
+    assert not leader._core._replicator.is_steady
+
+
 def test_the_fence_survives_later_votes(tmp_path):
     path = tmp_path / "vote"
     VoteFile.create(path, CLUSTER_ID)
