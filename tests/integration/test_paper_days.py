@@ -85,12 +85,18 @@ class Paper:
         log = oms_here("log", "events", "--data", str(self.data), environment={}).stdout
         return re.findall(r"(MAKE\d) +\w+ +accepted +(BUY|SELL) +[1235]00 SPY", log)
 
+    def last_price(self, trading_day):
+        """An order that was under way when the host fell asleep trades on the next date."""
+        options = "--data", str(self.data), "--day", str(trading_day), "--fills", "--json"
+        fills = oms_here("log", "events", *options, environment={}).stdout.splitlines()
+        return Decimal(json.loads(fills[-1])["price"])
+
     def check_close(self, last_day, today):
-        """Compare the venue's figures with the bot's purchases and the last public trade."""
+        """Compare the venue's figures with the bot's purchases and the last trade."""
         (trade,) = self.call(
             f"stocks/SPY/trades?start={last_day}&end={last_day}&sort=desc&limit=1"
         )["trades"]
-        close, equity = Decimal(str(trade["p"])), Decimal(100_000)
+        close, equity = self.last_price(last_day), Decimal(100_000)
         by_day = {}
         for order in self.bought:
             day = (

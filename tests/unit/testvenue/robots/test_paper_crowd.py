@@ -1,6 +1,8 @@
 """On a paper venue, a market order fills completely and within 0.5% of the quote."""
 
+import asyncio
 from statistics import median
+from unittest import mock
 
 import msgspec
 import pytest
@@ -13,8 +15,10 @@ from oms.client.quantities import QuantityUnits
 from oms.client.terms import Terms
 from oms.lab.market import Market
 from oms.lab.paths import LabPaths
+from oms.local.companions import robots
 from oms.testvenue.price_paths.interface import PricePaths
 from oms.testvenue.robots.paper_crowd import PaperCrowd
+from oms.venue.timetable import paper_days
 
 DOLLAR = 10_000  # A quantity times a price has this unit.
 SYMBOLS = [first + second for first in "ABCDEFGHIJ" for second in "ABCDEFGHIJ"]
@@ -185,3 +189,24 @@ def test_rejected_quotes_are_repeated_rarely_and_return_afterwards(paper):
     paper.market.admin("unkill", "instrument", "AA")
     paper.run(20)
     paper.churn("AA", 10)
+
+
+def test_the_traders_send_nothing_after_a_sleep_until_the_day_has_changed(tmp_path, monkeypatch):
+    paper, now_ns = Paper(with_logins(paper_config(["SPY"]))), 1_799_150_400 * 10**9  # 2027-01-05
+    paper_days.install(tmp_path)
+    session = mock.Mock(**{"read.return_value.trading_date": 20270105})
+    monkeypatch.setattr(robots, "AdminSession", lambda _: session)
+    monkeypatch.setattr(robots, "time", mock.Mock(time_ns=lambda: now_ns))
+    asyncio.run(robots._pause_between_days(paper.crowd, mock.Mock(**{"folder.path": tmp_path})))
+
+    def count_sent():
+        before = paper.crowd.tally.sent
+        paper.crowd.burst(3)
+        paper.read()
+        return paper.crowd.tally.sent - before
+
+    assert count_sent()
+    now_ns += 86_400 * 10**9
+    assert not count_sent()
+    paper.crowd.trading_date = 20270106
+    assert count_sent()
