@@ -92,13 +92,16 @@ class FixLedger(Ledger):
         self._stream_ids.clear()
 
     @property
+    def _has_silent_reset(self) -> bool:
+        """Whether the engine has reset since its last accepted Logon, and sends no 141=Y."""
+        has_rules = self.venue.engine.directory().rule_version >= RULES_STATED_RESETS
+        return has_rules and self._number_before_reset > 0 and not self.settings.resets
+
+    @property
     def _must_state_reset(self) -> bool:
         """Whether the engine has reset within a trading day, after an accepted Logon."""
-        directory = self.venue.engine.directory()
-        is_within_day = directory.is_day_open and self._accepted_day == self.venue.day
-        has_rules = directory.rule_version >= RULES_STATED_RESETS
-        has_reset = self._number_before_reset > 0 and not self.settings.resets
-        return has_rules and is_within_day and has_reset
+        is_day_open = self.venue.engine.directory().is_day_open
+        return self._has_silent_reset and is_day_open and self._accepted_day == self.venue.day
 
     def catch_up(self) -> None:
         if self._logon_day < self.venue.day:
@@ -143,8 +146,9 @@ class FixLedger(Ledger):
         if not (self._engine.has_logged_out or self.settings.complete_reports):
             self.has_unconfirmed = True
         self.has_unconfirmed |= self._has_rival
-        if self._must_state_reset and self._engine.next_number >= self._number_before_reset:
-            self.venue.done["resets within a day that are never low again"] += 1
+        # Lost Logons can raise the number to the expected one, so that no venue sees the reset.
+        if self._has_silent_reset and self._engine.next_number >= self._number_before_reset:
+            self.venue.done["resets that are never low again"] += 1
             self._repeated_ids = set()
         self._logon_day = self.venue.day
         self.line = self._engine.send_logon(resets=self.settings.resets)
