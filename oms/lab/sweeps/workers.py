@@ -5,6 +5,7 @@ Otherwise, as in a notebook, they are new interpreters that receive the work pic
 import the user's main module, so a script needs no `if __name__ == "__main__"`.
 """
 
+import errno
 import io
 import operator
 import os
@@ -19,12 +20,15 @@ import warnings
 from collections.abc import Callable, Generator
 from contextlib import suppress
 from multiprocessing.connection import Connection, Pipe, wait
-from typing import NamedTuple, NoReturn, cast
+from typing import Final, NamedTuple, NoReturn, cast
 
 from oms.lab.sweeps.shipping.parcel import CannotStart, Parcel, unpack
 from oms.runtime.children import child_environment, module_command
+from oms.runtime.memory_limit import lack_of_memory
 
 type Work[T] = Callable[[int], T]  # of the task with this number
+
+_EXIT_NO_MEMORY: Final = errno.ENOMEM  # The worker has no memory left for an answer.
 
 
 class Failed(NamedTuple):
@@ -76,9 +80,7 @@ def in_processes[T](
                 at = busy.pop(pipe)
                 yield started[at].task, started[at].result()
                 if started[at].has_ended and any(left):
-                    ended, started[at] = started[at], _Worker()
-                    ended.kill()
-                    ended.reap()
+                    started[at] = _Worker()
                     started[at].start(work, started, is_forked=parcel is None)
                     with suppress(CannotStart):  # `result` reports that the process has ended.
                         started[at].load(parcel)
@@ -192,6 +194,9 @@ class _Worker[T]:
             answer: T | _Failure = self.pipe.recv()
         except EOFError, OSError:
             self.has_ended = True
+            self.kill()
+            if self.reap() == _EXIT_NO_MEMORY:
+                return Failed(lack_of_memory())
             return Failed(
                 RuntimeError("a worker process has ended, for example for lack of memory")
             )
@@ -206,12 +211,15 @@ class _Worker[T]:
             with suppress(ProcessLookupError):
                 os.kill(self._pid, signal.SIGKILL)
 
-    def reap(self) -> None:
+    def reap(self) -> int | None:
+        """Wait for the process, and return its exit code if that is known."""
         if self._process is not None:
-            self._process.wait()
-        elif self._pid:
+            return self._process.wait()
+        pid, self._pid = self._pid, 0
+        if pid:
             with suppress(ChildProcessError):  # The program ignores SIGCHLD.
-                os.waitpid(self._pid, 0)
+                return os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
+        return None
 
 
 class _ErrorPickler(pickle.Pickler):
@@ -241,6 +249,8 @@ def _serve_and_exit[T](pipe: Connection[object, int], work: Work[T]) -> NoReturn
             answer = _answer(work, pipe.recv())
             _flush()
             pipe.send(answer)
+    except MemoryError:
+        os._exit(_EXIT_NO_MEMORY)
     finally:
         os._exit(0)  # A forked worker must never return into the parent's program.
 

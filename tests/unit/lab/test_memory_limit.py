@@ -52,6 +52,25 @@ def test_the_memory_can_run_out_at_any_allocation(use):
     try_uses(100, [use])
 
 
+@pytest.mark.parametrize("prelude", ["", "workers.is_fork_safe = lambda: False"])
+def test_a_worker_without_memory_for_its_answer_names_the_lack(prelude):
+    """Its successor takes the remaining task."""
+    program = f"""
+from oms.lab.sweeps import workers
+{prelude}
+class Huge:
+    def __reduce__(self):
+        raise MemoryError
+def work(task):
+    return task or Huge()
+for task, result in workers.in_processes(work, 2, 1, work, None):
+    print(task, result)
+"""
+    done = python("-c", program)
+    assert done.stdout.startswith("0 Failed(error=MemoryError('not enough memory: "), done
+    assert done.stdout.endswith("\n1 1\n")
+
+
 @linux_only
 def test_twenty_runs_with_their_reports_and_logs_fit_into_4_gb():
     program = """
