@@ -282,6 +282,8 @@ class FixLedger(Ledger):
         if self._is_expected_repeat(message):
             return
         match message["35"]:
+            case "A" if message["34"] == "1":  # The venue has restarted too, and replays nothing.
+                self._repeated_ids = None
             case "B" if message["148"] == "REPORTS_MISSING":
                 self._warning_count += 1
                 self._note_gap()
