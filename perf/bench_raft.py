@@ -67,10 +67,8 @@ class Load:
         now = time.perf_counter()
         if not self.started_s:
             self.started_s = now
-        if now - self.started_s >= self.seconds:
-            return
         if self.rate:
-            while self.next_due_s() <= now and len(self.due_s) < 4096:
+            while self.has_scheduled() and self.next_due_s() <= now and len(self.due_s) < 4096:
                 due = self.next_due_s()
                 if not log.propose(self.entry):
                     return
@@ -79,9 +77,15 @@ class Load:
                 if log.pending() >= self.pipeline:
                     return
             return
+        if now - self.started_s >= self.seconds:
+            return
         while log.pending() < self.pipeline and log.propose(self.entry):
             self.due_s.append(now)
             self.proposed += 1
+
+    def has_scheduled(self) -> bool:
+        """Whether the open loop has proposals left. A stall at its end must not drop them."""
+        return self.proposed < self.rate * self.seconds
 
     def next_due_s(self) -> float:
         """When the next proposal of the open loop is due."""
@@ -98,7 +102,7 @@ class Load:
     def is_over(self) -> bool:
         """All was proposed and all came back."""
         ended = self.started_s and time.perf_counter() - self.started_s >= self.seconds
-        return bool(ended) and not self.due_s
+        return bool(ended) and not self.has_scheduled() and not self.due_s
 
 
 def run_commit_node(options: argparse.Namespace) -> None:
